@@ -75,8 +75,7 @@ func (v *Values) Is(f Figure) cluster.Opt[bool] {
 	return cluster.Opt[bool]{V: v[f].V > 0, OK: v[f].OK}
 }
 
-// packed has values in 28 bytes, each as a number of grains. A hundred clusters of three
-// members with a thousand points each should fit into a few megabytes.
+// packed has each value as a number of grains.
 type packed [NumFigures]uint32
 
 const unknown = math.MaxUint32 // larger values are stored as unknown-1

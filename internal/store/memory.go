@@ -48,7 +48,7 @@ type Memory struct {
 	track    cluster.Track
 	latest   cluster.Verdict // zero before the first round
 	changes  ring[cluster.Change]
-	points   ring[point]
+	points   trail
 	taken    int // total number of points taken
 	seats    roll[cluster.ID, seat]
 	rejected roll[string, map[string]uint64] // by member label, then field
@@ -75,8 +75,9 @@ func (m *Memory) Resize(points, changes int) {
 	points, changes = cmp.Or(points, defaultPoints), cmp.Or(changes, defaultChanges)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if points != m.points.max {
-		m.points.resize(points)
+	if points != m.points.times.max {
+		m.points.keep(points)
+		m.points.times.resize(points)
 	}
 	if changes != m.changes.max {
 		m.changes.resize(changes)
@@ -87,7 +88,7 @@ func (m *Memory) Resize(points, changes int) {
 func (m *Memory) Room() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.points.max
+	return m.points.times.max
 }
 
 // Record stores the verdict of one round and returns the changes that it shows.

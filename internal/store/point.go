@@ -25,13 +25,6 @@ func (p *Point) All() []MemberPoint {
 	return append([]MemberPoint{{Values: p.Values}}, p.Members...)
 }
 
-// point is a Point in packed form.
-type point struct {
-	at   time.Time
-	who  *[]cluster.ID // of Point.All; shared by points with the same members
-	rows []packed      // in the order of who
-}
-
 // growthTurns is the number of points over which the growth estimates of all
 // members are spread. With a hundred members they take a tenth of a second, and
 // ten seconds make little difference to the result.
@@ -44,25 +37,49 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := &m.latest
-	last := m.points.last()
-	if v.Start.IsZero() || last != nil && !v.Start.After(last.at) {
+	if last := m.points.times.last(); v.Start.IsZero() || last != nil && !v.Start.After(*last) {
 		return Point{}, false
 	}
-	p := pack(pointOf(v, disks))
-	shrunk := shrunkSince(last, &p)
-	m.push(p)
+	before, rows := m.points.newest, pack(pointOf(v, disks))
+	m.points.push(v.Start, rows)
 	m.taken++
-	sizes := make([]cluster.SizePoint, 0, m.points.n)
-	for i, id := range (*p.who)[1:] {
-		s := m.seats.get(id)
-		if s == nil {
-			continue
-		}
-		if !s.growth.OK || shrunk[id] || (m.taken+i)%growthTurns == 0 {
-			s.growth = m.growthOf(id, sizes)
+	var due []cluster.ID
+	for i, r := range rows[1:] {
+		if s := m.seats.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%growthTurns == 0) {
+			due = append(due, r.id)
 		}
 	}
-	return p.unpack(), true
+	m.estimateGrowth(due)
+	return unpack(v.Start, rows), true
+}
+
+// shrunkSince reports whether the member's database became smaller. Its growth estimate then
+// starts over.
+func (r row) shrunkSince(before []row) bool {
+	return slices.ContainsFunc(before, func(was row) bool {
+		return was.id == r.id && was.packed[Size] != unknown && r.packed[Size] < was.packed[Size]
+	})
+}
+
+// estimateGrowth updates the growth of members that have a seat.
+func (m *Memory) estimateGrowth(members []cluster.ID) {
+	if len(members) == 0 {
+		return
+	}
+	sizes := make(map[cluster.ID][]cluster.SizePoint, len(members))
+	for _, id := range members {
+		sizes[id] = make([]cluster.SizePoint, 0, m.points.times.n)
+	}
+	for at, rows := range m.points.all {
+		for _, r := range rows {
+			if list, ok := sizes[r.id]; ok && r.packed[Size] != unknown && r.packed[InUse] != unknown {
+				sizes[r.id] = append(list, cluster.SizePoint{At: at, Size: int64(r.packed[Size]) * page, InUse: int64(r.packed[InUse]) * page})
+			}
+		}
+	}
+	for id, list := range sizes {
+		m.seats.get(id).growth = cluster.GrowthOf(list)
+	}
 }
 
 // Refill inserts points of earlier processes before our own, as far as there is
@@ -70,62 +87,16 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 func (m *Memory) Refill(points []Point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	newer := m.points.all()
-	if len(newer) > 0 {
-		first := slices.IndexFunc(points, func(p Point) bool { return !p.At.Before(newer[0].at) })
-		if first >= 0 {
-			points = points[:first]
+	own := m.points
+	m.points = trail{times: ring[time.Time]{max: own.times.max}}
+	for _, p := range points {
+		if own.times.n == 0 || p.At.Before(*own.times.at(0)) {
+			m.points.push(p.At, pack(p))
 		}
 	}
-	m.points = ring[point]{max: m.points.max}
-	for _, p := range points[max(len(points)+len(newer)-m.points.max, 0):] {
-		m.push(pack(p))
+	for at, rows := range own.all {
+		m.points.push(at, slices.Clone(rows))
 	}
-	for _, p := range newer {
-		m.points.push(p)
-	}
-}
-
-func (m *Memory) push(p point) {
-	if last := m.points.last(); last != nil && slices.Equal(*last.who, *p.who) {
-		p.who = last.who
-	}
-	m.points.push(p)
-}
-
-// shrunkSince returns the members whose database became smaller. Their growth
-// estimate starts over.
-func shrunkSince(last, p *point) map[cluster.ID]bool {
-	shrunk := map[cluster.ID]bool{}
-	if last == nil {
-		return shrunk
-	}
-	for i, id := range *p.who {
-		j := slices.Index(*last.who, id)
-		if j >= 0 && p.rows[i][Size] < last.rows[j][Size] && last.rows[j][Size] != unknown {
-			shrunk[id] = true
-		}
-	}
-	return shrunk
-}
-
-// growthOf estimates the growth of one member; sizes is an empty slice to reuse.
-func (m *Memory) growthOf(id cluster.ID, sizes []cluster.SizePoint) cluster.Opt[cluster.Growth] {
-	var who *[]cluster.ID
-	place := -1
-	for i := range m.points.n {
-		p := m.points.at(i)
-		if p.who != who {
-			who, place = p.who, slices.Index(*p.who, id)
-		}
-		if place < 0 {
-			continue
-		}
-		if r := &p.rows[place]; r[Size] != unknown && r[InUse] != unknown {
-			sizes = append(sizes, cluster.SizePoint{At: p.at, Size: int64(r[Size]) * page, InUse: int64(r[InUse]) * page})
-		}
-	}
-	return cluster.GrowthOf(sizes)
 }
 
 // Points returns the points after since, oldest first.
@@ -133,9 +104,9 @@ func (m *Memory) Points(since time.Time) []Point {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var list []Point
-	for i := range m.points.n {
-		if p := m.points.at(i); p.at.After(since) {
-			list = append(list, p.unpack())
+	for at, rows := range m.points.all {
+		if at.After(since) {
+			list = append(list, unpack(at, rows))
 		}
 	}
 	return list
@@ -157,19 +128,18 @@ func pointOf(v *cluster.Verdict, disks map[cluster.ID]cluster.Disk) Point {
 	return p
 }
 
-func pack(u Point) point {
-	all := u.All()
-	who, rows := make([]cluster.ID, len(all)), make([]packed, len(all))
-	for i := range all {
-		who[i], rows[i] = all[i].ID, all[i].pack()
+func pack(p Point) []row {
+	rows := make([]row, 1+len(p.Members))
+	for i, m := range p.All() {
+		rows[i] = row{m.ID, m.pack()}
 	}
-	return point{u.At, &who, rows}
+	return rows
 }
 
-func (p *point) unpack() Point {
-	u := Point{At: p.at, Values: p.rows[0].unpack(), Members: make([]MemberPoint, len(p.rows)-1)}
-	for i := range u.Members {
-		u.Members[i] = MemberPoint{(*p.who)[i+1], p.rows[i+1].unpack()}
+func unpack(at time.Time, rows []row) Point {
+	p := Point{At: at, Values: rows[0].unpack(), Members: make([]MemberPoint, len(rows)-1)}
+	for i, r := range rows[1:] {
+		p.Members[i] = MemberPoint{r.id, r.unpack()}
 	}
-	return u
+	return p
 }
