@@ -217,6 +217,9 @@ func (m *monitor) view(v cluster.Verdict) View {
 		}
 	}
 	view.Health = cluster.Assess(circumstances(&view, now))
+	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {
+		m.problems.end(view.Health.Reasons, v.Start)
+	}
 	m.problems.date(view.Health.Reasons, now)
 	return view
 }

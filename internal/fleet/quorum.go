@@ -25,6 +25,7 @@ type lastQuorum struct {
 
 	mu       sync.Mutex      // guards the fields below
 	known    cluster.Verdict // the last round that determined the quorum
+	shown    cluster.Verdict // the same, but it may still be running
 	tooShort time.Time       // start of the last round that was too short
 }
 
@@ -34,6 +35,7 @@ func (q *lastQuorum) record(v cluster.Verdict) (before cluster.Verdict) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	before = q.known
+	q.see(v)
 	if v.HasQuorum.OK && v.Start.After(q.known.Start) {
 		q.known = v
 	}
@@ -47,20 +49,39 @@ func (q *lastQuorum) record(v cluster.Verdict) (before cluster.Verdict) {
 	return before
 }
 
-// complete fills in the quorum of a verdict whose round was too short to find
-// out, from the last round that did, if that is recent enough.
+// see remembers the newest answer about the quorum. The caller holds mu.
+func (q *lastQuorum) see(v cluster.Verdict) {
+	if v.HasQuorum.OK && !v.Start.Before(q.shown.Start) {
+		q.shown = v
+	}
+}
+
+// complete fills in the quorum of a verdict whose round was too short to find out, from the
+// last round that did, if that is recent enough and the answers do not contradict it.
 func (q *lastQuorum) complete(v cluster.Verdict) cluster.Verdict {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || q.known.Start.IsZero() {
+	q.see(v) // a lost quorum shows seconds before its round ends
+	last := &q.shown
+	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(last.Start.Add(last.Took)) > substituteAge {
 		return v
 	}
-	if age := v.Start.Sub(q.known.Start.Add(q.known.Took)); age > substituteAge {
-		return v
+	v.Up = v.Up || last.Up // without any answer, nobody had the time
+	if !last.HasQuorum.V || lostVoters(v) <= last.Voters.V-last.QuorumSize.V {
+		v.HasQuorum, v.HasLeader, v.QuorumUnknown = last.HasQuorum, last.HasLeader, ""
 	}
-	v.Up = v.Up || q.known.Up // without any answer, nobody had the time
-	v.HasQuorum, v.HasLeader, v.QuorumUnknown = q.known.HasQuorum, q.known.HasLeader, ""
 	return v
+}
+
+// lostVoters counts the voters that are known to be down, or to have no leader.
+func lostVoters(v cluster.Verdict) (n int) {
+	no := cluster.Known(false)
+	for i := range v.Members {
+		if m := &v.Members[i]; !m.Learner && (m.Up == no || m.HasLeader == no) {
+			n++
+		}
+	}
+	return n
 }
 
 // overdue reports whether scrapes are too short to determine the quorum.

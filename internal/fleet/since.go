@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,4 +45,16 @@ func (p *problems) date(reasons []cluster.HealthReason, now time.Time) {
 			r.Since = s.first
 		}
 	}
+}
+
+// end forgets the problems that were seen before a finished round began, and are not among its
+// reasons. If the round left something unknown, it may have missed them.
+func (p *problems) end(reasons []cluster.HealthReason, began time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.seen, func(id problem, s sighting) bool {
+		return s.first.Before(began) && !slices.ContainsFunc(reasons, func(r cluster.HealthReason) bool {
+			return id == problem{r.Code, r.Member} || r.Severity == cluster.SeverityUnknown
+		})
+	})
 }

@@ -31,3 +31,29 @@ func TestProblemsHaveABeginning(t *testing.T) {
 		t.Errorf("remembers %v", p.seen)
 	}
 }
+
+// A member that fails twice within a minute has not been down since the first time.
+func TestAFinishedRoundEndsProblems(t *testing.T) {
+	down := cluster.HealthReason{Code: "member_down", Member: "a"}
+	first := time.Now()
+	for name, c := range map[string]struct {
+		began   time.Duration
+		reasons []cluster.HealthReason
+		since   time.Duration
+	}{
+		"healthy in between":       {time.Second, nil, 30 * time.Second},
+		"another member was down":  {time.Second, []cluster.HealthReason{{Code: "member_down", Member: "b"}}, 30 * time.Second},
+		"down in between":          {time.Second, []cluster.HealthReason{down}, 0},
+		"the round could not tell": {time.Second, []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}, 0},
+		"the round is older":       {-time.Second, nil, 0},
+	} {
+		var p problems
+		p.date([]cluster.HealthReason{down}, first)
+		p.end(c.reasons, first.Add(c.began))
+		again := []cluster.HealthReason{down}
+		p.date(again, first.Add(30*time.Second))
+		if got := again[0].Since.Sub(first); got != c.since {
+			t.Errorf("%s: since %v, want %v", name, got, c.since)
+		}
+	}
+}
