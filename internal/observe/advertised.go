@@ -30,15 +30,21 @@ func (c *Observer) Advertised() []Advertised {
 	return c.advertised
 }
 
-// RefreshAdvertised checks the advertised URLs in the background, at most once
-// every advertisedRefresh, and returns at once. A cluster with a wrong URL works
-// until a client follows it.
+// RefreshAdvertised checks the advertised URLs in the background, and returns at once. It does
+// so every advertisedRefresh, and if a member is back that was down at the last check. A cluster
+// with a wrong URL works until a client follows it.
 func (c *Observer) RefreshAdvertised() {
+	connected := 0
+	for _, e := range c.current() {
+		if e.Connected() {
+			connected++
+		}
+	}
 	c.mu.Lock()
 	list := c.list
-	due := c.opts.Cluster.DiscoverMembers && list != nil && time.Since(c.advertisedAt) > advertisedRefresh
+	due := c.opts.Cluster.DiscoverMembers && list != nil && (time.Since(c.advertisedAt) > advertisedRefresh || connected > c.advertisedWith)
 	if due {
-		c.advertisedAt = time.Now()
+		c.advertisedAt, c.advertisedWith = time.Now(), connected
 	}
 	c.mu.Unlock()
 	if !due {

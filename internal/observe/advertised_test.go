@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -33,6 +34,24 @@ func TestWrongAdvertisedURLShows(t *testing.T) {
 	if len(found) != 3 {
 		t.Errorf("%d advertised URLs, want 3", len(found))
 	}
+}
+
+// The URL of a member that was down at the check is not called wrong once the member is back.
+func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
+	t.Parallel()
+	e := etcdtest.New(t, etcdtest.Options{})
+	c := watch(t, e.Endpoints())
+	etcdtest.OK(t, e.Member(1).Kill())
+	reachable := func(want int) func() bool {
+		return func() bool {
+			judge(t, c)
+			c.RefreshAdvertised()
+			return len(slices.DeleteFunc(slices.Clone(c.Advertised()), func(a Advertised) bool { return !a.Reachable })) == want
+		}
+	}
+	etcdtest.Eventually(t, startsWithin, "two reachable URLs", reachable(2))
+	etcdtest.OK(t, e.Member(1).Restart(t.Context()))
+	etcdtest.Eventually(t, startsWithin, "three reachable URLs", reachable(3))
 }
 
 // TestOthersAnswerAtAdvertisedURLs: two members die that advertise the addresses of

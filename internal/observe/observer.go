@@ -79,8 +79,9 @@ type Observer struct {
 	lister    string                 // URL of the endpoint to ask for the member list
 	closed    bool
 
-	advertised   []Advertised
-	advertisedAt time.Time
+	advertised     []Advertised
+	advertisedAt   time.Time
+	advertisedWith int // connections that were up at advertisedAt
 }
 
 // New returns an Observer, which connects in the background. A cluster that
