@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -111,10 +112,14 @@ func (s *Server) metrics(w http.ResponseWriter, _ *http.Request) {
 	s.calls["GET /metrics"]++
 	s.mu.Unlock()
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	_, _ = io.WriteString(w, before)
+	// In pieces of 4 KiB, like etcd: a client keeps buffers as large as the largest piece.
+	out := bufio.NewWriter(struct{ io.Writer }{w})
+	_, _ = out.WriteString(before)
 	if after != "" {
-		_, _ = fmt.Fprintf(w, `etcd_server_id{server_id="%x"}%s`, s.ID, after)
+		_, _ = fmt.Fprintf(out, `etcd_server_id{server_id="%x"}`, s.ID)
+		_, _ = out.WriteString(after)
 	}
+	_ = out.Flush()
 }
 
 // serverID matches the member's ID in the metrics.
