@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ const (
 )
 
 func main() {
+	runtime.MemProfileRate = 0 // nothing reads the profile, and its table grows to more than 1 MiB
 	trimVariables()
 	runEtcdctl()
 	if info, ok := debug.ReadBuildInfo(); ok {

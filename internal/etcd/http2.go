@@ -12,6 +12,9 @@ import (
 const (
 	// maxHeaders bounds the headers of a response, which contain the error text.
 	maxHeaders = 64 << 10
+	// headerTable has room for the headers that responses repeat. The usual 4 KiB fill up with
+	// the dates of responses, and then take three times that for each connection.
+	headerTable = 512
 	// pingAfter is how long a connection may be silent before it is checked, and
 	// pingTimeout how long the answer may take. This detects a host that vanished
 	// while a call is waiting, which may have no deadline.
@@ -36,7 +39,7 @@ var http2 = func() *http.Transport {
 		IdleConnTimeout:        idleTimeout,
 		HTTP2: &http.HTTP2Config{
 			MaxReadFrameSize: 16 << 10, SendPingTimeout: pingAfter, PingTimeout: pingTimeout,
-			WriteByteTimeout: pingAfter + pingTimeout,
+			WriteByteTimeout: pingAfter + pingTimeout, MaxDecoderHeaderTableSize: headerTable,
 		},
 	}
 	t.Protocols.SetUnencryptedHTTP2(true) // TLS, if any, is already in place

@@ -139,9 +139,13 @@ func (f *Fleet) Start() {
 	f.started = true
 	f.startLoops(nil)
 	f.work.Go(func() {
-		ctx, cancel := context.WithTimeout(f.base, observeLimit)
-		defer cancel()
-		f.Views(ctx)
+		monitors, release := f.acquire()
+		defer release()
+		paced(f.base, len(monitors), connectPace, func(i int) {
+			ctx, cancel := context.WithTimeout(f.base, observeLimit)
+			defer cancel()
+			monitors[i].view(monitors[i].observe(ctx))
+		})
 		f.ready.Store(true)
 	})
 }
@@ -196,11 +200,7 @@ func (f *Fleet) Views(ctx context.Context) []View {
 	monitors, release := f.acquire()
 	defer release()
 	views := make([]View, len(monitors))
-	var wg sync.WaitGroup
-	for i, m := range monitors {
-		wg.Go(func() { views[i] = m.view(m.observe(ctx)) })
-	}
-	wg.Wait()
+	paced(ctx, len(monitors), roundPace, func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
 	return views
 }
 

@@ -29,7 +29,7 @@ const (
 	maxFetches = 8
 )
 
-// run monitors the cluster until ctx ends. It starts a round now, whenever there was
+// run monitors the cluster until ctx ends. It starts a round at its turn, whenever there was
 // none for HealthInterval, and for the history point of every MetricsInterval. As
 // often, it takes latency samples and reads the digests. If configured, it also
 // compares hashes, looks up endpoints, and checks backups.
@@ -53,7 +53,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 		}
 	})
 	wg.Go(func() { m.watchKeys(ctx, w.KeyPrefixes) })
-	m.tick(ctx, w)
+	m.tick(ctx, w, turn)
 	wg.Wait()
 }
 
@@ -90,16 +90,19 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 	return time.Until(began.Add(interval))
 }
 
-func (m *monitor) tick(ctx context.Context, w Watch) {
-	point := time.NewTicker(w.MetricsInterval)
+// tick makes the scheduled rounds and takes the points, the first of each after turn.
+func (m *monitor) tick(ctx context.Context, w Watch, turn time.Duration) {
+	first := time.Now().Add(turn)
+	point := time.NewTimer(turn)
 	defer point.Stop()
-	health := time.NewTimer(0)
+	health := time.NewTimer(min(turn, w.HealthInterval))
 	defer health.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-point.C:
+			point.Reset(w.MetricsInterval - time.Since(first)%w.MetricsInterval)
 			m.observeUnlessRecent(ctx, w.MetricsInterval/pointAge)
 			disks, _ := m.readings.since(time.Now().Add(-2 * w.MetricsInterval))
 			if p, ok := m.store.Point(disks); ok && m.keeper != nil {

@@ -15,7 +15,7 @@ var errUTF32 = errors.New("the file is in UTF-32: save it as UTF-8")
 // UTF-16, which Windows PowerShell writes, also without a mark. Other encodings
 // cannot be recognized: the text is then not valid UTF-8.
 func NewReader(r io.Reader) io.Reader {
-	in := bufio.NewReaderSize(r, 1<<16)
+	in := bufio.NewReader(r)
 	head, _ := in.Peek(4) // Read returns the error
 	var b [4]byte
 	copy(b[:], head)

@@ -1,0 +1,45 @@
+package fleet
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// abreast is how many clusters are asked at the same moment. Hundreds would wait for each
+	// other's CPU: that counts as the latency of their members, and each takes memory meanwhile.
+	abreast = 16
+	// roundPace is a little more than the CPU time of a round, and connectPace than that of a
+	// first one, with TLS handshakes.
+	roundPace   = 2 * time.Millisecond
+	connectPace = 15 * time.Millisecond
+	// paceShare: the last cluster is asked within this part of the caller's time.
+	paceShare = 16
+)
+
+// paced calls ask for 0 to n-1 concurrently, and waits for all. After the first few, a call begins
+// when another one ends, or after pace, so that clusters that hang do not hold up the others.
+func paced(ctx context.Context, n int, pace time.Duration, ask func(i int)) {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/paceShare)
+		defer cancel()
+	}
+	var wg sync.WaitGroup
+	ended := make(chan struct{}, n)
+	for i := range n {
+		if i >= abreast {
+			select {
+			case <-ended:
+			case <-time.After(pace):
+			case <-ctx.Done():
+			}
+		}
+		wg.Go(func() {
+			ask(i)
+			ended <- struct{}{}
+		})
+	}
+	wg.Wait()
+}
