@@ -73,6 +73,9 @@ type judgement struct {
 	backup bool
 	seen   time.Time // first
 	tail   string    // see [Record]; "" if it was not read
+
+	unpacked bool   // all of it was read, see inherit
+	content  string // SHA-256 of the database in it; "" if unknown
 }
 
 // Look finds the backups of a cluster at a place: whatever contains a database of etcd,
@@ -108,6 +111,9 @@ func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
 		})
 	}
 	all.Wait()
+	if d, local := at.(Directory); local { // an object store charges for each download
+		d.inherit(ctx, findings)
+	}
 	s := f.sum(files, findings, of)
 	if err := context.Cause(ctx); err != nil {
 		return State{}, err

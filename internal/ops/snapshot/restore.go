@@ -125,10 +125,6 @@ func (c Contents) UnpackCommand(file string) (command, unpacked string) {
 		}
 		steps = append(steps, strings.Join(words, " "))
 	}
-	unpacked = file
-	for _, end := range []string{".gz", ".bz2", ".zst", ".zip", ".tgz", ".tar", ".db"} {
-		unpacked = strings.TrimSuffix(unpacked, end)
-	}
-	unpacked += "-unpacked" + Extension // the command must not replace another backup
+	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // the command must not replace another backup
 	return strings.Join(steps, " | ") + " > " + config.ShellQuote(unpacked), unpacked
 }

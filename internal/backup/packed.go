@@ -1,0 +1,79 @@
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// unpackingTurn is how long a look begins to unpack further files. The next one continues.
+	unpackingTurn = 10 * time.Second
+	// unpackingTimeout is for one file, which otherwise stays untested: a look must end.
+	unpackingTimeout = 3 * time.Minute
+)
+
+// Stem returns the name of a backup without the extensions of compression and archives.
+func Stem(name string) string {
+	for _, end := range []string{".gz", ".bz2", ".zst", ".zip", ".tgz", ".tar"} {
+		name = strings.TrimSuffix(name, end)
+	}
+	return name
+}
+
+// inherit gives backups that were packed later the records of their originals, the newest
+// first. A name proves nothing: the whole content must have the SHA-256 in the record.
+func (d Directory) inherit(ctx context.Context, findings []finding) {
+	var packed []*finding
+	for i := range findings {
+		if f := &findings[i]; f.backup && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
+			packed = append(packed, f)
+		}
+	}
+	slices.SortFunc(packed, func(a, b *finding) int { return Compare(b.record, a.record) })
+	began := time.Now()
+	for _, f := range packed {
+		for _, original := range []string{Stem(f.file.Name), Stem(f.file.Name) + ".db"} {
+			r, err := readRecord(ctx, d, original)
+			if err != nil || r.SHA256 == "" || r.TakenAt.IsZero() {
+				continue
+			}
+			if !f.unpacked && time.Since(began) < unpackingTurn {
+				f.content, f.unpacked = d.contentHash(ctx, f.file)
+			}
+			if f.content == r.SHA256 {
+				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // they describe the original
+				f.record = r
+				break
+			}
+		}
+	}
+}
+
+// contentHash returns the SHA-256 of the database in a packed file, or "" if it is damaged or
+// takes too long. final is false if the file could not be read this time.
+func (d Directory) contentHash(ctx context.Context, file File) (sum string, final bool) {
+	f, err := os.Open(d.Path(file.Name))
+	if err != nil {
+		return "", false
+	}
+	limit, cancel := context.WithTimeout(ctx, unpackingTimeout)
+	defer cancel()
+	context.AfterFunc(limit, func() { _ = f.Close() }) // which also ends the reading
+	r, h := &noted{ReaderAt: f}, sha256.New()
+	database, err := FindDatabase(r, file.Size)
+	if err == nil {
+		defer database.Close()
+		_, err = io.Copy(h, database)
+	}
+	if err != nil {
+		slow := limit.Err() != nil && ctx.Err() == nil
+		return "", slow || r.err == nil
+	}
+	return hex.EncodeToString(h.Sum(nil)), true
+}
