@@ -288,6 +288,9 @@ func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) err
 	if err != nil {
 		return err
 	}
+	// Scripts for etcdutl discard the output, and our releases promised the exit code 0. The
+	// warning is a comment, for those who pass both streams to a shell.
+	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
 	if s.target.output == "json" {
 		commands, err := r.Commands()
 		if err != nil {
@@ -328,6 +331,9 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	r, err := backup.Describe(ctx, s.file)
 	if err != nil {
 		return none, err
+	}
+	if r.SHA256 != "" && r.SHA256 != contents.SHA256 { // another tool has replaced the file
+		r.Members = nil
 	}
 	if s.initial != "" {
 		if r.Members, err = parseMembers(s.initial); err != nil {

@@ -63,3 +63,41 @@ func TestBackupPackedLater(t *testing.T) {
 		}
 	}
 }
+
+// Command lines for etcdctl and etcdutl either fail, or warn that nothing was restored.
+func TestRestoreOnlyPrints(t *testing.T) {
+	t.Parallel()
+	dir := savedBackup(t)
+	file, data := filepath.Join(dir, "a.db"), filepath.Join(dir, "data")
+	for line, accepted := range map[string]bool{
+		"snapshot restore FILE":                          true,
+		"snapshot restore FILE --data-dir=DIR":           true,
+		"snapshot restore FILE --data-dir DIR -w json":   true,
+		"--data-dir=DIR snapshot restore FILE":           true,
+		"--data-dir DIR snapshot restore FILE":           false,
+		"snapshot restore FILE --data-dir=DIR --name=m1": false,
+		"snapshot restore FILE --skip-hash-check":        false,
+	} {
+		args := strings.Fields("etcd-monitor ctl " + line)
+		for i := range args {
+			args[i] = strings.NewReplacer("FILE", file, "DIR", data).Replace(args[i])
+		}
+		got := runAs(t, os.Environ(), "", args...)
+		warned := strings.HasPrefix(got.errs, "# etcd-monitor: warning: NOTHING WAS RESTORED")
+		if _, err := os.Stat(data); err == nil || (got.code == exitOK) != accepted || warned != accepted {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+}
+
+// If another tool replaces a backup, the record beside it has the members of the old one.
+func TestRestoreIgnoresStaleRecord(t *testing.T) {
+	t.Parallel()
+	file, other := filepath.Join(savedBackup(t), "a.db"), filepath.Join(savedBackup(t), "a.db")
+	r, err := backup.Describe(t.Context(), other)
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, os.Rename(other, file))
+	if _, out, errs := command(t, "ctl", "snapshot", "restore", file); !strings.Contains(out, r.Members[0].PeerURLs[0]) {
+		t.Errorf("want the members %v: %s%s", r.Members, out, errs)
+	}
+}
