@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -12,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
@@ -23,20 +27,17 @@ const censusHelp = "Count what a database holds, from a backup. " +
 const maxCensus = 64 << 20
 
 type censusCommand struct {
-	target  *target
-	file    string
-	since   string
-	work    string
-	minFree int64
-	push    bool
+	*backupFlags
+	file  string
+	since string
+	push  bool
 }
 
 func addCensus(cmd *kingpin.CmdClause, t *target) action {
-	c := &censusCommand{target: t}
+	c := &censusCommand{}
 	cmd.Arg("FILE", "The backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name. Default: a new snapshot of the cluster, which is removed afterwards. It is refused if it could fill the database.").StringVar(&c.file)
 	cmd.Flag("since", "Also show what grew since an earlier census, which was written to this file with -w json.").PlaceHolder("FILE").StringVar(&c.since)
-	cmd.Flag("work-dir", "Directory for a temporary copy, if the backup is packed or in an object store, or there is none. Default: the directory of the backup, or that of temporary files.").PlaceHolder("DIR").StringVar(&c.work)
-	addMinFree(cmd, &c.minFree)
+	c.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is packed or in an object store, or there is none. Default: the directory of the backup, or that of temporary files.")
 	cmd.Flag("push", "Also push the sizes of the largest resources to the Pushgateway in the configuration (benchmark.pushgateway).").BoolVar(&c.push)
 	return c.run
 }
@@ -59,11 +60,7 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if c.push && gateway.URL == "" {
 		return usageError{errors.New("--push needs a Pushgateway: set benchmark.pushgateway.url in the configuration")}
 	}
-	count := c.count
-	if c.file == "" {
-		count = c.countCluster
-	}
-	result, err := count(ctx, stderr)
+	result, err := c.count(ctx, stderr)
 	if err != nil {
 		return err
 	}
@@ -83,19 +80,46 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	return err
 }
 
-// count counts the database in a backup.
-func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (*census.Census, error) {
-	b, err := c.target.openBackup(ctx, c.file, c.work, c.minFree, stderr)
+// count counts the database in the backup or, without one, that of the cluster.
+func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *census.Census, err error) {
+	if c.file == "" {
+		return c.countCluster(ctx, stderr)
+	}
+	err = c.read(ctx, c.file, stderr, func(local, database string) (err error) {
+		if result, err = census.Count(database); err != nil {
+			return fmt.Errorf("%s: %w", c.file, err)
+		}
+		r, err := backup.Describe(ctx, local)
+		result.Cluster, result.TakenAt = r.Cluster, r.TakenAt
+		return err
+	})
+	return result, err
+}
+
+// countCluster counts a new snapshot of the cluster.
+func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*census.Census, error) {
+	cluster, facts, err := c.target.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer b.done()
-	result, err := census.Count(b.database)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.file, err)
+	cluster.Close()
+	if err := facts.Copyable(); err != nil {
+		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Count an existing backup instead: etcd-monitor ctl census FILE", err)
 	}
-	r, err := backup.Describe(ctx, b.file)
-	result.Cluster, result.TakenAt = r.Cluster, r.TakenAt
+	directory, done, err := backup.Workplace(cmp.Or(c.work, os.TempDir()), "etcd-monitor-census")
+	if err != nil {
+		return nil, fmt.Errorf("no directory for a temporary snapshot, see --work-dir: %w", err)
+	}
+	defer done()
+	file := filepath.Join(directory, "db")
+	r, err := snapshot.Save(ctx, c.options(cluster.Settings(), true, stderr), file)
+	if err != nil {
+		return nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+	result, err := census.Count(file)
+	if err == nil {
+		result.Cluster, result.TakenAt = r.Cluster, r.TakenAt
+	}
 	return result, err
 }
 

@@ -49,10 +49,6 @@ func repairQuorum(cmd *kingpin.CmdClause, t *target) action {
 			}
 			logs[dir] = l
 		}
-		settings, err := t.cluster(ctx)
-		if err != nil {
-			return err
-		}
 		c, f, err := t.open(ctx)
 		if err != nil {
 			return err
@@ -60,9 +56,9 @@ func repairQuorum(cmd *kingpin.CmdClause, t *target) action {
 		defer c.Close()
 		r := ops.Recover(f, logs, *snapshot, ops.Machines{DataDir: *machines, Ctl: func(endpoints []string) string {
 			if len(endpoints) == 0 {
-				return t.command(settings)
+				return t.command(c.Settings())
 			}
-			direct, there := *t, settings
+			direct, there := *t, c.Settings()
 			direct.endpoints, there.Endpoints = endpoints, endpoints
 			return direct.command(there)
 		}})

@@ -30,34 +30,21 @@ const snapshotSaveHelp = "Save a backup and verify it with a test restore. " +
 	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, 3 saved, but there was not enough space to verify it."
 
 type snapshotSave struct {
-	target   *target
+	*backupFlags
 	file     string
-	work     string
 	keep     int
-	minFree  int64
 	unproven bool
 	census   bool
 }
 
 func addSnapshotSave(cmd *kingpin.CmdClause, t *target) action {
-	s := &snapshotSave{target: t}
+	s := &snapshotSave{}
 	cmd.Arg("FILE", "File to save the backup to, or its address in an object store, such as s3://bucket/prefix. In a directory, the file is named after the cluster and the time. - writes to standard output, without a test restore. Default: the directory set as backups in the configuration.").StringVar(&s.file)
 	cmd.Flag("keep", "Afterwards, keep only this many of the newest backups of the cluster in the directory. Only backups created by ctl are deleted.").PlaceHolder("N").IntVar(&s.keep)
-	cmd.Flag("work-dir", "Directory for the test restore, which needs as much space as the backup. Default: the directory of the backup, or that of temporary files if the backup is in an object store.").PlaceHolder("DIR").StringVar(&s.work)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
 	cmd.Flag("no-proof", "Skip the test restore.").BoolVar(&s.unproven)
 	cmd.Flag("census", "Afterwards, count what the backup holds, as ctl census does. If the configuration has a Pushgateway (benchmark.pushgateway), push the result.").BoolVar(&s.census)
-	addMinFree(cmd, &s.minFree)
 	return s.run
-}
-
-func addMinFree(cmd *kingpin.CmdClause, to *int64) {
-	setFlag(cmd, to, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may use the same one. Default: 5 %, between 192 MiB and 1 GiB.", func(text string) (int64, error) {
-		n, err := config.ParseSize(text)
-		if n == 0 {
-			n = -1 // 0 would mean the default
-		}
-		return n, err
-	}).PlaceHolder("SIZE")
 }
 
 func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error {
@@ -71,7 +58,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		ctx, cancel = context.WithTimeout(ctx, s.target.commandTimeout)
 		defer cancel()
 	}
-	o := snapshot.Options{Cluster: c, Work: s.work, MinFree: s.minFree, Unproven: s.unproven, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
+	o := s.options(c, s.unproven, stderr)
 	if s.file == "-" && s.keep != 0 {
 		return usageError{errors.New("--keep needs a directory as FILE")}
 	}
@@ -191,19 +178,16 @@ const snapshotCheckHelp = "Verify an existing backup, whatever tool created it. 
 	"This checks its hash and restores it to a temporary directory. The result is recorded in FILE.json, where serve finds it."
 
 type snapshotCheck struct {
-	target   *target
+	*backupFlags
 	files    []string
-	work     string
-	minFree  int64
 	noRecord bool
 }
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) action {
-	s := &snapshotCheck{target: t}
+	s := &snapshotCheck{}
 	cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().StringsVar(&s.files)
-	cmd.Flag("work-dir", "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store.").PlaceHolder("DIR").StringVar(&s.work)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
 	cmd.Flag("no-record", "Do not write a record of the result.").BoolVar(&s.noRecord)
-	addMinFree(cmd, &s.minFree)
 	return s.run
 }
 
@@ -213,19 +197,17 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		if ctx.Err() != nil {
 			return errors.Join(append(errs, interrupted(ctx, errors.New("interrupted")))...)
 		}
-		if err := s.check(ctx, file, stdout, stderr); err != nil {
-			errs = append(errs, err)
-		}
+		errs = append(errs, s.check(ctx, file, stdout, stderr))
 	}
 	return errors.Join(errs...)
 }
 
 func (s *snapshotCheck) check(ctx context.Context, file string, stdout, stderr io.Writer) error {
-	at, name, test, err := s.open(ctx, file)
+	at, name, err := s.target.placeOf(ctx, file)
 	if err != nil {
 		return err
 	}
-	r, failure := test(ctx)
+	r, failure := s.test(ctx, file)
 	if !s.noRecord && r.Size > 0 {
 		if err := backup.WriteRecord(ctx, at, name, r); err != nil {
 			fmt.Fprintf(stderr, "etcd-monitor: cannot record the result, so serve does not show it: %v\n", err)
@@ -244,22 +226,18 @@ func (s *snapshotCheck) check(ctx context.Context, file string, stdout, stderr i
 	return err
 }
 
-// open returns the place and the name of a backup, and the function that tests it.
-func (s *snapshotCheck) open(ctx context.Context, file string) (at backup.Place, name string, test func(context.Context) (backup.Record, error), err error) {
-	if config.IsObjectAddress(file) {
-		at, name, err := s.target.inStore(ctx, file)
-		return at, name, func(ctx context.Context) (backup.Record, error) {
-			r, err := snapshot.CheckAt(ctx, at, name, s.work, s.minFree)
-			if err != nil { // it names a temporary file, or none
-				err = fmt.Errorf("%s: %w", file, err)
-			}
-			return r, err
-		}, err
+// test restores a backup, and returns its updated record.
+func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, error) {
+	local, done, err := s.borrow(ctx, file)
+	if err != nil {
+		return backup.Record{}, err
 	}
-	at, name = backup.Of(file)
-	return at, name, func(ctx context.Context) (backup.Record, error) {
-		return snapshot.Check(ctx, file, cmp.Or(s.work, filepath.Dir(file)), s.minFree)
-	}, nil
+	defer done()
+	r, err := snapshot.Check(ctx, local, cmp.Or(s.work, filepath.Dir(local)), s.minFree)
+	if err != nil && local != file { // it names a temporary file, or none
+		err = fmt.Errorf("%s: %w", file, err)
+	}
+	return r, err
 }
 
 const usualDataDir = "/var/lib/etcd"
@@ -317,9 +295,13 @@ func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) err
 // the record, or of the database.
 func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
 	var none snapshot.Restore
-	var err error
-	if s.file, err = s.target.download(ctx, s.file, stderr); err != nil {
-		return none, err
+	if config.IsObjectAddress(s.file) {
+		local, err := s.target.download(ctx, s.file, ".", 0) // from there, it can be copied to the members
+		if err != nil {
+			return none, err
+		}
+		fmt.Fprintf(stderr, "etcd-monitor: downloaded %s to %s\n", s.file, local)
+		s.file = local
 	}
 	contents, err := snapshot.Read(s.file)
 	if err != nil {

@@ -77,6 +77,9 @@ func Open(o Options) (*Cluster, error) {
 	}, nil
 }
 
+// Settings returns those with which the cluster was opened.
+func (c *Cluster) Settings() config.Cluster { return c.opts.Cluster }
+
 // Close ends all connections.
 func (c *Cluster) Close() {
 	c.mu.Lock()

@@ -20,7 +20,7 @@ func Upload(ctx context.Context, o Options, at backup.Place, name string) (backu
 	if err := reachable(ctx, at, name); err != nil {
 		return backup.Record{}, err
 	}
-	directory, done, err := workplace(o.Work)
+	directory, done, err := Workplace(o.Work)
 	if err != nil {
 		return backup.Record{}, err
 	}
@@ -91,32 +91,9 @@ func transfer(ctx context.Context, from backup.Place, f backup.File, directory s
 	return to.Put(ctx, local, content, f.Size)
 }
 
-// CheckAt is [Check] for a backup at a place that is not on disk.
-func CheckAt(ctx context.Context, at backup.Place, name, work string, minFree int64) (backup.Record, error) {
-	file, done, err := Borrow(ctx, at, name, work, minFree)
-	if err != nil {
-		return backup.Record{}, err
-	}
-	defer done()
-	return Check(ctx, file, filepath.Dir(file), minFree)
-}
-
-// Borrow is [Download] to a temporary directory below work, which done removes.
-func Borrow(ctx context.Context, at backup.Place, name, work string, minFree int64) (file string, done func(), err error) {
-	directory, done, err := workplace(work)
-	if err != nil {
-		return "", nil, err
-	}
-	if file, err = Download(ctx, at, name, directory, minFree); err != nil {
-		done()
-		return "", nil, err
-	}
-	return file, done, nil
-}
-
-// workplace returns a temporary directory below work, by default below that of temporary
+// Workplace returns a temporary directory below work, by default below that of temporary
 // files.
-func workplace(work string) (directory string, done func(), err error) {
+func Workplace(work string) (directory string, done func(), err error) {
 	directory, done, err = backup.Workplace(cmp.Or(work, os.TempDir()), "etcd-monitor-transfer")
 	if err != nil {
 		return "", nil, fmt.Errorf("no directory for a temporary copy of the backup, see --work-dir: %w", err)
