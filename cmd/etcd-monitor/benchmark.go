@@ -11,7 +11,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/discover"
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
 )
 
@@ -133,8 +132,8 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	if err := f.checkOutput(); err != nil {
 		return err
 	}
-	if c.Cluster.Endpoints, err = discover.Find(ctx, c.Cluster); err != nil {
-		return fmt.Errorf("cluster %s: %w", c.Cluster.Name, err)
+	if c.Cluster, err = withEndpoints(ctx, c.Cluster); err != nil {
+		return err
 	}
 	log, flush, err := logging.New(logging.Options{Writer: stderr, Level: "warn", Format: "logfmt"})
 	if err != nil {

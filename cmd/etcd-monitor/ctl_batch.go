@@ -58,7 +58,7 @@ func (b *batch) run(ctx context.Context, stdout, _ io.Writer) error {
 		if ctx.Err() != nil {
 			return interrupted(ctx, fmt.Errorf("interrupted before line %d", l.Line))
 		}
-		t := &target{file: b.target.file, output: "simple", fixed: &c}
+		t := &target{file: b.target.file, output: "simple", fixed: &c, loaded: b.target.loaded}
 		var out, errs bytes.Buffer
 		began := time.Now()
 		l.ExitCode = t.run(ctx, l.Command, &out, &errs)

@@ -14,7 +14,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/census"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
@@ -128,7 +127,7 @@ const censusJob = "etcd-monitor-census"
 
 // censusGateway returns the Pushgateway for the results, without a URL if none is configured.
 func (t *target) censusGateway(ctx context.Context) (benchmark.Gateway, error) {
-	file, _, err := loadConfig(ctx, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	file, err := t.config(ctx)
 	if err != nil {
 		return benchmark.Gateway{}, err
 	}

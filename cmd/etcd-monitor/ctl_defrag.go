@@ -31,7 +31,7 @@ func defragGuard() guarded {
 		setFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", duration(0)).PlaceHolder("10s").IsSetByUser(&given.pause)
 		addOutage(cmd, &d.Outage)
 		return func(ctx context.Context, stdout, stderr io.Writer) error {
-			file, _, err := loadConfig(ctx, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+			file, err := t.config(ctx)
 			if err != nil {
 				return err
 			}

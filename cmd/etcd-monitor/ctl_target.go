@@ -36,8 +36,9 @@ type target struct {
 	// output is the output format. Anything but json is the same as simple.
 	output string
 
-	stdin io.Reader       // nil if the command must not read it
-	fixed *config.Cluster // the cluster of a batch, which replaces the settings above
+	stdin  io.Reader       // nil if the command must not read it
+	fixed  *config.Cluster // the cluster of a batch, which replaces the settings above
+	loaded *config.File    // nil until it is needed
 }
 
 // targetFlags are the flags of etcd-monitor, which come before the command.
@@ -81,6 +82,14 @@ func newTarget(args []string) (*target, []string, error) {
 	}
 }
 
+// config returns the configuration. It is read only once, because the file may be a pipe.
+func (t *target) config(ctx context.Context) (_ *config.File, err error) {
+	if t.loaded == nil {
+		t.loaded, _, err = loadConfig(ctx, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	}
+	return t.loaded, err
+}
+
 // configured returns the cluster as configured, with the login for the command.
 func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if t.fixed != nil {
@@ -89,7 +98,7 @@ func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 		}
 		return *t.fixed, nil
 	}
-	file, _, err := loadConfig(ctx, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	file, err := t.config(ctx)
 	if err != nil {
 		return config.Cluster{}, err
 	}
@@ -122,6 +131,11 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
+	return withEndpoints(ctx, c)
+}
+
+// withEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.
+func withEndpoints(ctx context.Context, c config.Cluster) (_ config.Cluster, err error) {
 	if c.Endpoints, err = discover.Find(ctx, c); err != nil {
 		return c, fmt.Errorf("cluster %s: %w", c.Name, err)
 	}

@@ -346,3 +346,15 @@ func TestBatchDoesNotAsk(t *testing.T) {
 		}
 	}
 }
+
+// A pipe, as from sops or envsubst, can be read only once.
+func TestCtlConfigurationFromPipe(t *testing.T) {
+	t.Parallel()
+	c := etcdtest.New(t, etcdtest.Options{Members: 1})
+	for _, line := range []string{"defrag --dry-run", "census"} {
+		got := runAs(t, os.Environ(), "etcd: {endpoints: ['"+c.Member(0).ClientURL()+"']}", strings.Fields("etcd-monitor ctl --config.file=/dev/stdin "+line)...)
+		if got.code != exitOK {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+}

@@ -18,7 +18,6 @@ import (
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/discover"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
@@ -62,8 +61,8 @@ func (t *target) passOn(ctx context.Context, args []string, stdout, stderr io.Wr
 		return fail(stderr, err)
 	}
 	if !slices.Contains(flags, "endpoints") {
-		if c.Endpoints, err = discover.Find(ctx, c); err != nil {
-			return fail(stderr, fmt.Errorf("cluster %s: %w", c.Name, err))
+		if c, err = withEndpoints(ctx, c); err != nil {
+			return fail(stderr, err)
 		}
 	}
 	settings, err := etcdctlSettings(c)

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/store/sql"
@@ -32,6 +33,36 @@ type testRemedies struct {
 func addRemedies(a *kingpin.Application) []verb {
 	remedies := a.Command("remedies", "Remediation policies.")
 	return []verb{addRemediesTest(remedies), addRemediesReset(remedies)}
+}
+
+func addRemediesReset(remedies *kingpin.CmdClause) verb {
+	cmd := remedies.Command("reset",
+		"Forget the last remedies of a cluster, so that policies which have failed too often can act again. Repair the cluster first.")
+	s := addSettings(cmd, "etcd")
+	name := cmd.Flag("cluster", "Name of the cluster, if the configuration has several.").NoEnvar().String()
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
+		file, _, err := s.load(ctx)
+		if err != nil {
+			return blame(err)
+		}
+		c, err := (&target{loaded: file, name: *name, login: loginOperations}).configured(ctx)
+		if err != nil {
+			return err
+		}
+		if c, err = withEndpoints(ctx, c); err != nil {
+			return err
+		}
+		cluster, err := ops.Open(ops.Options{Cluster: c})
+		if err != nil {
+			return err
+		}
+		defer cluster.Close()
+		if err := cluster.Forget(ctx); err != nil {
+			return fmt.Errorf("cluster %s: %w", c.Name, err)
+		}
+		_, err = fmt.Fprintf(stdout, "The last remedies of cluster %s are forgotten.\n", c.Name)
+		return err
+	}}
 }
 
 func addRemediesTest(remedies *kingpin.CmdClause) verb {

@@ -75,3 +75,13 @@ func remember(t *testing.T, file string, from time.Time) {
 	end()
 	<-done
 }
+
+func TestRemediesResetFindsEndpoints(t *testing.T) {
+	t.Parallel()
+	c, dir := etcdtest.New(t, etcdtest.Options{Members: 1}), t.TempDir()
+	write(t, filepath.Join(dir, "targets.yml"), "- targets: ['"+c.Member(0).ClientURL()+"']\n")
+	write(t, filepath.Join(dir, "monitor.yml"), "etcd: {name: east, file: targets.yml}\n")
+	if code, out, errs := command(t, "remedies", "reset", "--config.file="+filepath.Join(dir, "monitor.yml")); code != exitOK {
+		t.Errorf("exit %d, %s%s", code, out, errs)
+	}
+}
