@@ -89,45 +89,33 @@ func (f *pushFlags) check(g benchmark.Gateway) error {
 
 // checkOutput checks before the benchmark that the report can be stored.
 func (f *benchmarkFlags) checkOutput() error {
-	if f.output == "" {
-		return nil
-	}
 	if info, err := os.Stat(f.output); err == nil && info.IsDir() {
 		return fmt.Errorf("--output: %s is a directory", f.output)
 	}
-	tmp, err := f.tempOutput()
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(tmp.Close(), os.Remove(tmp.Name())); err != nil {
-		return fmt.Errorf("--output: %w", err)
-	}
-	return nil
-}
-
-// tempOutput creates a temporary file in the directory of the report.
-func (f *benchmarkFlags) tempOutput() (*os.File, error) {
-	tmp, err := os.CreateTemp(filepath.Dir(f.output), ".benchmark-*")
-	if err != nil {
-		return nil, fmt.Errorf("--output: %w", err)
-	}
-	return tmp, nil
+	return f.withTemporary((*os.File).Close)
 }
 
 // store writes the report to a file atomically.
 func (f *benchmarkFlags) store(r benchmark.Report) error {
+	return f.withTemporary(func(tmp *os.File) error {
+		if err := errors.Join(r.WriteJSON(tmp), tmp.Chmod(0o644), tmp.Close()); err != nil {
+			return err
+		}
+		return os.Rename(tmp.Name(), f.output)
+	})
+}
+
+// withTemporary calls use with a temporary file in the directory of the report, if one is stored.
+func (f *benchmarkFlags) withTemporary(use func(*os.File) error) error {
 	if f.output == "" {
 		return nil
 	}
-	tmp, err := f.tempOutput()
+	tmp, err := os.CreateTemp(filepath.Dir(f.output), ".benchmark-*")
+	if err == nil {
+		defer func() { _ = os.Remove(tmp.Name()) }() // gone once it is renamed
+		err = use(tmp)
+	}
 	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(tmp.Name()) }() // gone once it is renamed
-	if err := errors.Join(r.WriteJSON(tmp), tmp.Chmod(0o644), tmp.Close()); err != nil {
-		return fmt.Errorf("--output: %w", err)
-	}
-	if err := os.Rename(tmp.Name(), f.output); err != nil {
 		return fmt.Errorf("--output: %w", err)
 	}
 	return nil
@@ -135,24 +123,18 @@ func (f *benchmarkFlags) store(r benchmark.Report) error {
 
 // progress is a status line on a terminal.
 type progress struct {
-	w     io.Writer // nil for none
-	width int       // length of the current line
+	w     io.Writer
+	width int // length of the current line
 }
 
 func newProgress(w io.Writer, quiet bool) *progress {
 	if quiet || !terminal(w) {
-		return &progress{}
+		return &progress{w: io.Discard}
 	}
 	return &progress{w: direct(w)}
 }
 
 func (p *progress) show(s benchmark.Progress) {
-	if p.w != nil {
-		p.write(progressLine(s))
-	}
-}
-
-func progressLine(s benchmark.Progress) string {
 	line := s.Phase
 	if s.Total > 0 {
 		line += fmt.Sprintf(" %d of %d", s.Done, s.Total)
@@ -167,7 +149,7 @@ func progressLine(s benchmark.Progress) string {
 	if s.Left >= 0 {
 		line += fmt.Sprintf("  %s left", time.Duration(s.Left*float64(time.Second)).Round(time.Second))
 	}
-	return line
+	p.write(line)
 }
 
 func (p *progress) write(line string) {
@@ -176,7 +158,7 @@ func (p *progress) write(line string) {
 }
 
 func (p *progress) clear() {
-	if p.w != nil && p.width > 0 {
+	if p.width > 0 {
 		p.write("")
 		fmt.Fprint(p.w, "\r")
 	}

@@ -19,41 +19,38 @@ import (
 // addCheckRules adds the command that checks rule files.
 func addCheckRules(check *kingpin.CmdClause) verb {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, unknown severities, missing annotations and invalid templates. Use promtool check rules as well, to check the expressions.")
-	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-		return checkFiles(ctx, stdout, *files, func(file string) error { return rules.CheckRules(file, isMetric) })
-	}}
+	return checkFiles(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
 }
 
 // addCheckAlertmanager adds the command that checks Alertmanager configurations.
 func addCheckAlertmanager(check *kingpin.CmdClause) verb {
 	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host.")
-	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-		return checkFiles(ctx, stdout, *files, func(file string) error {
-			if err := rules.CheckAlertmanager(file); err != nil {
-				return err
-			}
-			if warning := rules.SlackWarnings(file); warning != nil {
-				fmt.Fprintf(stdout, "WARNING: %v\n", warning)
-			}
-			return nil
-		})
-	}}
+	return checkFiles(cmd, func(file string, stdout io.Writer) error {
+		if err := rules.CheckAlertmanager(file); err != nil {
+			return err
+		}
+		if warning := rules.SlackWarnings(file); warning != nil {
+			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
+		}
+		return nil
+	})
 }
 
-// checkFiles checks all files, even if one of them is invalid.
-func checkFiles(ctx context.Context, stdout io.Writer, files []string, check func(file string) error) error {
-	var failed []error
-	for _, file := range files {
-		_, err := textfile.Await(ctx, func() (struct{}, error) { return struct{}{}, check(file) })
-		if err != nil {
-			failed = append(failed, err)
-			continue
+// checkFiles completes a command that checks all its files, even if one of them is invalid.
+func checkFiles(cmd *kingpin.CmdClause, check func(file string, stdout io.Writer) error) verb {
+	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
+		var failed []error
+		for _, file := range *files {
+			_, err := textfile.Await(ctx, func() (struct{}, error) { return struct{}{}, check(file, stdout) })
+			if err != nil {
+				failed = append(failed, err)
+				continue
+			}
+			fmt.Fprintf(stdout, "SUCCESS: %s\n", file)
 		}
-		fmt.Fprintf(stdout, "SUCCESS: %s\n", file)
-	}
-	return errors.Join(failed...)
+		return errors.Join(failed...)
+	}}
 }
 
 // isMetric reports whether the exporter, a benchmark or a census has a metric with that name.

@@ -14,6 +14,7 @@ import (
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
 // guarded is a command of ctl that etcdctl lacks, or that is safer than etcdctl's
@@ -29,7 +30,18 @@ type guarded struct {
 
 // guards returns all guarded commands, in the order of the help.
 func guards() []guarded {
-	return slices.Concat([]guarded{defragGuard(), compactionGuard(), downgradeGuard()}, memberGuards(), repairGuards(), []guarded{
+	return []guarded{
+		{"defrag", defragHelp, addDefrag},
+		{"compaction", compactionHelp, addCompaction},
+		{"downgrade enable", downgradeHelp, planned(enableDowngrade)},
+		{"member add", "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the flags to start it with.", planned(addMember)},
+		{"member promote", "Promote a learner to a voting member, if it has caught up and the cluster keeps its quorum.", planned(func(cmd *kingpin.CmdClause, p *ops.Promote) { addName(cmd, &p.Member) })},
+		{"member remove", "Remove a member, unless the remaining ones would have no quorum. In that case, prints which members can be removed.", planned(func(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addName(cmd, &r.Member) })},
+		{"member replace", "Replace a member with a new one. A working member is removed last, a failed one first. Waits until you have started the new member.", planned(replaceMember)},
+		{"member update", "Change the peer URLs of a member, unless the quorum would be at risk. Like etcdctl, it does not ask for confirmation.", planned(updateMember)},
+		{"repair nospace", "Repair a cluster that rejects writes because its database quota is full. Shows which keys use the space, then compacts, defragments and disarms the alarm.", repairNoSpace},
+		{"repair quorum", "Print how to recover a cluster that has lost its quorum permanently. Finds the member with the latest data, and shows what would be lost and the commands for every step. Changes nothing.", repairQuorum},
+		{"unlock", "Release the lock of an operation that has crashed. The lock prevents two operations on the same cluster. Prints the owner first: make sure that its operation has ended.", unlock},
 		{"snapshot save", snapshotSaveHelp, addSnapshotSave},
 		{"snapshot check", snapshotCheckHelp, addSnapshotCheck},
 		{"snapshot status", snapshotStatusHelp, addSnapshotStatus},
@@ -37,7 +49,7 @@ func guards() []guarded {
 		{"census", censusHelp, addCensus},
 		{"cas", casHelp, addCAS},
 		{"batch", batchHelp, addBatch},
-	})
+	}
 }
 
 const ctlHelp = `All commands of etcdctl, for the clusters in the configuration of etcd-monitor, and

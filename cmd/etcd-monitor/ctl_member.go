@@ -10,17 +10,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// memberGuards returns the commands that change the membership.
-func memberGuards() []guarded {
-	return []guarded{
-		{name: "member add", help: "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the flags to start it with.", add: planned(addMember)},
-		{name: "member promote", help: "Promote a learner to a voting member, if it has caught up and the cluster keeps its quorum.", add: planned(func(cmd *kingpin.CmdClause, p *ops.Promote) { addName(cmd, &p.Member) })},
-		{name: "member remove", help: "Remove a member, unless the remaining ones would have no quorum. In that case, prints which members can be removed.", add: planned(func(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addName(cmd, &r.Member) })},
-		{name: "member replace", help: "Replace a member with a new one. A working member is removed last, a failed one first. Waits until you have started the new member.", add: planned(replaceMember)},
-		{name: "member update", help: "Change the peer URLs of a member, unless the quorum would be at risk. Like etcdctl, it does not ask for confirmation.", add: planned(updateMember)},
-	}
-}
-
 // planned returns a command that plans an operation and carries it out. declare adds the flags
 // and arguments of the operation.
 func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpin.CmdClause, *target) action {
@@ -54,6 +43,14 @@ func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
 	unasked(cmd)
 	addName(cmd, &u.Member)
 	addPeerURLs(cmd, &u.PeerURLs)
+}
+
+const downgradeHelp = "Prepare the members for a restart with the previous minor version of etcd, if the cluster is ready for it. " +
+	"Waits until they can be restarted, and prints what to do then. Like etcdctl, it does not ask for confirmation."
+
+func enableDowngrade(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
+	unasked(cmd)
+	cmd.Arg("version", "The previous minor version, such as 3.5.").Required().StringVar(&a.To)
 }
 
 // unasked makes --yes the default: etcdctl does not ask, and scripts rely on that.

@@ -82,7 +82,7 @@ func (f *changeFlags) carryOut(ctx context.Context, c *ops.Cluster, o ops.Operat
 			return fmt.Errorf("standard output: %w", err)
 		}
 	}
-	ask := len(p.Refusals) == 0 && len(p.Steps) > 0 && !f.dryRun && !f.yes
+	ask := p.Allowed() && !f.dryRun && !f.yes
 	if ask && asJSON && f.target.asks() { // the plan in JSON comes too late for the question
 		if err := printPlan(stderr, &p); err != nil {
 			return fmt.Errorf("standard error: %w", err)
@@ -185,14 +185,12 @@ func printPrefixes(w io.Writer, list []ops.Prefix) {
 func stepsTo(w io.Writer) func(ops.Result) {
 	printed, awaited := 0, false
 	return func(r ops.Result) {
-		defer func() {
-			if n := len(r.Steps); n > printed && r.Steps[n-1].Action == ops.AwaitMember && !awaited {
-				awaited = true
-				_, _ = fmt.Fprintf(w, "  %d. waiting for you to start %s\n", n, r.Steps[n-1].Member)
-			}
-		}()
 		for ; printed < len(r.Steps) && r.Steps[printed].State != ops.Running; printed++ {
 			printStep(w, printed+1, &r.Steps[printed])
+		}
+		if n := len(r.Steps); n > printed && r.Steps[n-1].Action == ops.AwaitMember && !awaited {
+			awaited = true
+			_, _ = fmt.Fprintf(w, "  %d. waiting for you to start %s\n", n, r.Steps[n-1].Member)
 		}
 	}
 }

@@ -13,15 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// repairGuards returns the commands for clusters that no longer work.
-func repairGuards() []guarded {
-	return []guarded{
-		{name: "repair nospace", help: "Repair a cluster that rejects writes because its database quota is full. Shows which keys use the space, then compacts, defragments and disarms the alarm.", add: repairNoSpace},
-		{name: "repair quorum", help: "Print how to recover a cluster that has lost its quorum permanently. Finds the member with the latest data, and shows what would be lost and the commands for every step. Changes nothing.", add: repairQuorum},
-		{name: "unlock", help: "Release the lock of an operation that has crashed. The lock prevents two operations on the same cluster. Prints the owner first: make sure that its operation has ended.", add: unlock},
-	}
-}
-
 func repairNoSpace(cmd *kingpin.CmdClause, t *target) action {
 	change := addChange(cmd, t)
 	var r ops.RepairNoSpace

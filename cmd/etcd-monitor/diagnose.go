@@ -28,12 +28,12 @@ const (
 	exitHealthUnknown = 5
 )
 
-// exits maps health states to exit codes, worst last.
+// exits maps health states to exit codes, worst first.
 var exits = []struct {
 	state cluster.HealthState
 	code  int
 }{
-	{cluster.Healthy, exitOK}, {cluster.Degraded, exitDegraded}, {cluster.HealthUnknown, exitHealthUnknown}, {cluster.Unhealthy, exitUnhealthy},
+	{cluster.Unhealthy, exitUnhealthy}, {cluster.HealthUnknown, exitHealthUnknown}, {cluster.Degraded, exitDegraded},
 }
 
 // diagnoseFlags are the flags of diagnose.
@@ -103,16 +103,12 @@ func compareData(ctx context.Context, f *fleet.Fleet) map[string]string {
 
 // verdictOf returns an error with the exit code of the worst health state.
 func verdictOf(reports []diagnose.Report) error {
-	worst := exits[0]
 	for _, e := range exits {
 		if slices.ContainsFunc(reports, func(r diagnose.Report) bool { return r.Health == e.state }) {
-			worst = e
+			return exitError{e.code, fmt.Errorf("the cluster health is %s", e.state)}
 		}
 	}
-	if worst.code == exitOK {
-		return nil
-	}
-	return exitError{worst.code, fmt.Errorf("the cluster health is %s", worst.state)}
+	return nil
 }
 
 // watch starts to monitor the configured clusters, or one of them, with short intervals, as

@@ -79,13 +79,8 @@ func loadConfig(ctx context.Context, file string, o config.Overrides) (*config.F
 // blame turns problems into a usageError if none of them is in a file.
 func blame(err error) error {
 	problems, ok := errors.AsType[config.Problems](err)
-	if !ok {
+	if !ok || slices.ContainsFunc(problems, func(p config.Problem) bool { return p.Origin.Source == config.InFile }) {
 		return err
-	}
-	for _, p := range problems {
-		if p.Origin.Source == config.InFile {
-			return err
-		}
 	}
 	return usageError{err}
 }
