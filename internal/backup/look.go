@@ -86,11 +86,9 @@ func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	recorded := map[string]bool{}
+	listed := map[string]bool{}
 	for _, file := range files {
-		if name, ok := strings.CutSuffix(file.Name, RecordSuffix); ok {
-			recorded[name] = true
-		}
+		listed[file.Name] = true
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -104,7 +102,7 @@ func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
 		turns <- struct{}{}
 		all.Go(func() {
 			var err error
-			if findings[i], err = f.examine(ctx, at, file, recorded[file.Name]); err != nil {
+			if findings[i], err = f.examine(ctx, at, file, listed[file.Name+RecordSuffix]); err != nil {
 				cancel(err) // the place no longer answers
 			}
 			<-turns

@@ -92,9 +92,9 @@ var deeds = map[Action]deed{
 	},
 	Disarm: {
 		check:    func(f *Facts, _ *Step) error { return f.room() },
-		needless: func(f *Facts, _ *Step) bool { return !f.raised("NOSPACE") },
+		needless: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
 		do:       disarmAll,
-		left:     func(f *Facts, _ *Step) error { return still(f.raised("NOSPACE"), "the alarm NOSPACE is still raised") },
+		left:     func(f *Facts, _ *Step) error { return still(f.NoSpace(), "the alarm NOSPACE is still raised") },
 	},
 	RemoveMember: {
 		check:    func(f *Facts, s *Step) error { return f.removable(s.member) },
@@ -179,7 +179,7 @@ func (f *Facts) present(s *Step) error {
 // it was defragmented since the plan was made.
 func (f *Facts) lean(s *Step) bool {
 	m := f.Member(s.member)
-	return m != nil && m.Status != nil && m.Status.DBSize.OK && gainOf(m) < s.minGain && !f.raised("NOSPACE")
+	return m != nil && m.Status != nil && m.Status.DBSize.OK && gainOf(m) < s.minGain && !f.NoSpace()
 }
 
 // handOver returns an error if the member of the step cannot hand over the
@@ -245,18 +245,7 @@ func (f *Facts) room() error {
 
 // disarmAll disarms every NOSPACE alarm, including those of removed members.
 func disarmAll(ctx context.Context, h hands, f *Facts, _ *Step) error {
-	alarms := []cluster.Alarm{}
-	for i := range f.Members {
-		if f.Members[i].Alarms["NOSPACE"] {
-			alarms = append(alarms, cluster.Alarm{Member: f.Members[i].ID, Type: "NOSPACE"})
-		}
-	}
-	for _, a := range f.StrayAlarms {
-		if a.Type == "NOSPACE" {
-			alarms = append(alarms, a)
-		}
-	}
-	for _, a := range alarms {
+	for _, a := range f.alarms("NOSPACE") {
 		if err := h.disarm(ctx, a); err != nil {
 			return err
 		}

@@ -21,14 +21,6 @@ const (
 
 var errNotOurs = errors.New("the record of the last remedies cannot be read; to delete it, use `etcd-monitor remedies reset`")
 
-// Attempts returns the last remedies, oldest first.
-func (c *Cluster) Attempts(ctx context.Context) ([]Attempt, error) {
-	if _, err := c.Look(ctx); err != nil { // to know the members
-		return nil, err
-	}
-	return c.attempts(ctx)
-}
-
 // Forget removes the record of the last remedies, so that policies which were stopped can act
 // again.
 func (c *Cluster) Forget(ctx context.Context) error {
@@ -45,8 +37,6 @@ func (c *Cluster) Forget(ctx context.Context) error {
 
 // attempts implements hands.
 func (c *Cluster) attempts(ctx context.Context) ([]Attempt, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
-	defer cancel()
 	texts, err := c.notes(ctx, attemptsKey, attemptsRole)
 	if err != nil {
 		return nil, err

@@ -129,24 +129,21 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 // findKubernetes reports whether Kubernetes compacts the cluster. The result is
 // unknown if no member answers.
 func (c *Cluster) findKubernetes(ctx context.Context) cluster.Opt[bool] {
-	var found cluster.Opt[bool]
-	err := c.within(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		resp, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(kubernetesKey), CountOnly: true})
-		if err == nil && resp.GetCount() == 0 { // it is written five minutes after the first API server starts
-			resp, err = conn.KV.Range(ctx, &pb.RangeRequest{
-				Key: []byte(kubernetesPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(kubernetesPrefix)), KeysOnly: true, Limit: 1,
-			})
-		}
-		found = cluster.Known(resp.GetCount() > 0)
-		return err
-	})
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	resp, err := c.read(ctx, &pb.RangeRequest{Key: []byte(kubernetesKey), CountOnly: true})
+	if err == nil && resp.GetCount() == 0 { // it is written five minutes after the first API server starts
+		resp, err = c.read(ctx, &pb.RangeRequest{
+			Key: []byte(kubernetesPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(kubernetesPrefix)), KeysOnly: true, Limit: 1,
+		})
+	}
 	if err != nil {
 		return cluster.Opt[bool]{}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.kubernetes = found
-	return found
+	c.kubernetes = cluster.Known(resp.GetCount() > 0)
+	return c.kubernetes
 }
 
 // Plan plans an operation for the current state of the cluster. It calls incomplete if the plan
@@ -243,6 +240,15 @@ func (c *Cluster) within(ctx context.Context, limit time.Duration, call func(con
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return c.insist(ctx, call)
+}
+
+// read reads keys through any member.
+func (c *Cluster) read(ctx context.Context, r *pb.RangeRequest) (resp *pb.RangeResponse, err error) {
+	err = c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) (err error) {
+		resp, err = conn.KV.Range(ctx, r)
+		return err
+	})
+	return resp, err
 }
 
 // proposalDropped is what a leader answers while it hands over the leadership.

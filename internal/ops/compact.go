@@ -151,7 +151,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	if len(p.Refusals) > 0 {
 		return p
 	}
-	if !f.raised("NOSPACE") {
+	if !f.NoSpace() {
 		p.advise("The alarm NOSPACE is not raised: there is nothing to repair.")
 		return p
 	}

@@ -19,7 +19,7 @@ const usualQuota = 2 << 30
 // reuses no pages that it frees, so that the database grows by everything that is written. That is
 // nothing while the alarm NOSPACE is raised.
 func (f *Facts) Copyable() error {
-	if f.raised("NOSPACE") {
+	if f.NoSpace() {
 		return nil
 	}
 	for i := range f.Members {

@@ -45,7 +45,6 @@ func (Defragment) Name() string { return "defragment" }
 func (d Defragment) Plan(f Facts) Plan {
 	p := newPlan(d, &f)
 	p.pause = d.Pause
-	full := f.raised("NOSPACE")
 	p.refuse(f.allowed(d.Hours))
 	members, err := f.chosen(d.Members)
 	if err != nil {
@@ -56,7 +55,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		p.refuse(errors.New(busy + " is already being defragmented"))
 	}
 	for _, m := range members {
-		if why := d.leaveOut(&f, m, full); why != "" {
+		if why := d.leaveOut(&f, m); why != "" {
 			p.LeftOut = append(p.LeftOut, LeftOut{m.Label, why})
 			continue
 		}
@@ -78,7 +77,7 @@ func (d Defragment) Plan(f Facts) Plan {
 
 // allowed returns an error outside the hours, unless the cluster accepts no writes.
 func (f *Facts) allowed(hours config.Hours) error {
-	if hours.Contains(f.Now) || f.raised("NOSPACE") {
+	if hours.Contains(f.Now) || f.NoSpace() {
 		return nil
 	}
 	return fmt.Errorf("it is %s, outside the allowed hours %s", f.Now.Format("15:04"), hours)
@@ -101,7 +100,7 @@ func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
 }
 
 // leaveOut returns why a member is not defragmented, or "" if it is.
-func (d Defragment) leaveOut(f *Facts, m *cluster.Member, full bool) string {
+func (d Defragment) leaveOut(f *Facts, m *cluster.Member) string {
 	if why := trouble(m); why != "" {
 		return why
 	}
@@ -112,7 +111,7 @@ func (d Defragment) leaveOut(f *Facts, m *cluster.Member, full bool) string {
 		return "it does not report the size of its database"
 	}
 	gain := gainOf(m)
-	if full {
+	if f.NoSpace() {
 		return ""
 	}
 	if gain < d.MinGain {

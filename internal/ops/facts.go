@@ -87,11 +87,23 @@ func (f *Facts) well(except ...cluster.ID) []*cluster.Member {
 	return list
 }
 
-// raised reports whether an alarm of that type is raised for any member.
-func (f *Facts) raised(alarm string) bool {
-	return slices.ContainsFunc(f.Members, func(m cluster.Member) bool { return m.Alarms[alarm] }) ||
-		slices.ContainsFunc(f.StrayAlarms, func(a cluster.Alarm) bool { return a.Type == alarm })
+// alarms returns the alarms of that type, including those of removed members.
+func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
+	for i := range f.Members {
+		if f.Members[i].Alarms[kind] {
+			list = append(list, cluster.Alarm{Member: f.Members[i].ID, Type: kind})
+		}
+	}
+	for _, a := range f.StrayAlarms {
+		if a.Type == kind {
+			list = append(list, a)
+		}
+	}
+	return list
 }
+
+// NoSpace reports whether the alarm NOSPACE is raised for any member.
+func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 
 // unsound returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) unsound() error {
@@ -110,7 +122,7 @@ func (f *Facts) unsound() error {
 		return errors.New("there is no confirmed member list")
 	case f.Leader.Leader == 0:
 		return errors.New("the leader is not known")
-	case f.raised("CORRUPT"):
+	case len(f.alarms("CORRUPT")) > 0:
 		return errors.New("the alarm CORRUPT is raised: at least one member has wrong data")
 	}
 	return nil

@@ -95,7 +95,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (held, error) {
 		err = c.insist(ctx, addRole(lockRole+l.text))
 	}
 	if err == nil {
-		err = l.alone(ctx)
+		err = l.still(ctx)
 	}
 	if err == nil {
 		return l, nil
@@ -112,40 +112,29 @@ func (l *lock) put(ctx context.Context, c *etcd.Conn) error {
 	_, err := c.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)).
 		Then(clientv3.OpPut(lockKey, l.text)).
-		Commit() // alone checks who owns the key
+		Commit() // lock.still checks who owns the key
 	return err
 }
 
-// alone returns an error unless our lock exists and is the only one.
-func (l *lock) alone(ctx context.Context) error {
+// still implements held. It returns an error unless our lock exists and is the only one.
+func (l *lock) still(ctx context.Context) error {
 	all, err := l.c.holders(ctx)
 	if err != nil {
 		return err
 	}
-	mine := false
 	for _, text := range all {
 		if text != l.text {
 			return Locked{holderOf(text)}
 		}
-		mine = true
 	}
-	if !mine {
+	if len(all) == 0 {
 		return lostError{}
 	}
 	return nil
 }
 
-// still implements held.
-func (l *lock) still(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
-	defer cancel()
-	return l.alone(ctx)
-}
-
 // release implements held. It never removes another operation's lock.
 func (l *lock) release(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
-	defer cancel()
 	if err := l.c.unlock(ctx, l.text); err != nil {
 		return keptError{fmt.Errorf("release the lock of the cluster: %w; do it with `ctl unlock`", err)}
 	}
@@ -160,7 +149,7 @@ func (c *Cluster) holders(ctx context.Context) ([]string, error) {
 
 // unlock removes the lock with that text, whether it is a key or a role.
 func (c *Cluster) unlock(ctx context.Context, text string) error {
-	return c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Txn(ctx).
 			If(clientv3.Compare(clientv3.Value(lockKey), "=", text)).
 			Then(clientv3.OpDelete(lockKey)).
@@ -175,8 +164,6 @@ func (c *Cluster) unlock(ctx context.Context, text string) error {
 // Holders returns who holds the lock of the cluster. The result is empty if it is
 // free.
 func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
-	defer cancel()
 	texts, err := c.holders(ctx)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
 		return nil, errNeedsRoot

@@ -11,8 +11,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 const (
@@ -40,34 +38,20 @@ type Prefix struct {
 	Writes float64 `json:"writes_per_key"`
 }
 
-// ranger reads keys.
-type ranger func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error)
-
 // Prefixes returns the largest key prefixes, largest first. It reads a limited
 // number of keys from one member, whatever the size of the database.
 func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
-	return prefixes(ctx, func(ctx context.Context, r *pb.RangeRequest) (resp *pb.RangeResponse, err error) {
-		r.Serializable = true
-		err = c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) (err error) {
-			resp, err = conn.KV.Range(ctx, r)
-			return err
-		})
-		return resp, err
-	})
-}
-
-func prefixes(ctx context.Context, read ranger) ([]Prefix, error) {
 	var list []Prefix
 	for from := []byte{0}; len(list) < maxPrefixes; {
-		next, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: []byte{0}, Limit: 1, KeysOnly: true})
+		next, err := c.read(ctx, &pb.RangeRequest{Key: from, RangeEnd: []byte{0}, Limit: 1, KeysOnly: true, Serializable: true})
 		if err != nil || len(next.GetKvs()) == 0 {
 			return largest(list), err
 		}
 		prefix := prefixOf(next.GetKvs()[0].GetKey())
 		end := []byte(clientv3.GetPrefixRangeEnd(string(prefix)))
-		p, err := measure(ctx, read, prefix, end)
+		p, err := c.measure(ctx, prefix, end)
 		if err != nil {
 			return largest(list), err
 		}
@@ -81,16 +65,16 @@ func prefixes(ctx context.Context, read ranger) ([]Prefix, error) {
 }
 
 // measure counts the keys with a prefix, and estimates their size from a sample.
-func measure(ctx context.Context, read ranger, prefix, end []byte) (Prefix, error) {
+func (c *Cluster) measure(ctx context.Context, prefix, end []byte) (Prefix, error) {
 	p := Prefix{Prefix: string(prefix)}
-	count, err := read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, CountOnly: true})
+	count, err := c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, CountOnly: true, Serializable: true})
 	if err != nil {
 		return p, err
 	}
 	p.Keys = count.GetCount()
-	sample, err := read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: sampleKeys})
+	sample, err := c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: sampleKeys, Serializable: true})
 	if status.Code(err) == codes.ResourceExhausted { // fifty keys of more than 80 KiB each
-		sample, err = read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: 2})
+		sample, err = c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: 2, Serializable: true})
 	}
 	if err != nil || len(sample.GetKvs()) == 0 {
 		return p, err

@@ -1,8 +1,6 @@
 package remedy
 
 import (
-	"slices"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -18,7 +16,7 @@ const everybody = ^cluster.ID(0)
 // problems has the function for each of config.Triggers. It returns the member that the
 // action is for, nobody, or everybody.
 var problems = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
-	"nospace":       func(view *fleet.View, _ *ops.Facts) cluster.ID { return everybodyIf(noSpace(view)) },
+	"nospace":       func(_ *fleet.View, f *ops.Facts) cluster.ID { return everybodyIf(f.NoSpace()) },
 	"fragmentation": roomy,
 	"database":      roomy,
 	"slow_leader":   faster,
@@ -45,16 +43,9 @@ func everybodyIf(there bool) cluster.ID {
 	return nobody
 }
 
-// noSpace reports whether the alarm NOSPACE is active.
-func noSpace(view *fleet.View) bool {
-	raised := func(m cluster.Member) bool { return m.Alarms["NOSPACE"] }
-	stray := func(a cluster.Alarm) bool { return a.Type == "NOSPACE" }
-	return slices.ContainsFunc(view.Verdict.Members, raised) || slices.ContainsFunc(view.Verdict.StrayAlarms, stray)
-}
-
 // roomy leaves a full database to the trigger nospace, whose action does more. Otherwise, a less
 // urgent remedy would begin the pause before it.
-func roomy(view *fleet.View, _ *ops.Facts) cluster.ID { return everybodyIf(!noSpace(view)) }
+func roomy(_ *fleet.View, f *ops.Facts) cluster.ID { return everybodyIf(!f.NoSpace()) }
 
 // muchFaster is how many times faster the disk of a follower must be than that of the
 // leader. Moving the leadership delays writes, so it must be worthwhile.

@@ -86,22 +86,15 @@ func read(file string, w io.Writer) (Contents, error) {
 		return c, err
 	}
 	if len(c.Packing) > 0 {
-		c.SHA256, err = sum(f)
+		h := sha256.New()
+		_, err = io.Copy(h, io.NewSectionReader(f, 0, c.Size))
+		c.SHA256 = hex.EncodeToString(h.Sum(nil))
 	}
 	c.Kubernetes, c.unpacked = search.found, d.size
 	if err == nil {
 		c.tail, err = backup.Tail(f, c.Size)
 	}
 	return c, err
-}
-
-func sum(f io.ReadSeeker) (string, error) {
-	h := sha256.New()
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return "", err
-	}
-	_, err := io.Copy(h, f)
-	return hex.EncodeToString(h.Sum(nil)), err
 }
 
 // unpack writes the database in a file to a new file below work, unless it is not packed. The

@@ -123,6 +123,11 @@ func (o Options) each(ctx context.Context, try func(source) (backup.Record, erro
 			s.conn.Close()
 		}
 	}()
+	for _, s := range found {
+		if one := found[0]; s.status.ClusterID != one.status.ClusterID {
+			return backup.Record{}, fmt.Errorf("the endpoints belong to different clusters: %s to %s, %s to %s", one.conn.URL, one.status.ClusterID, s.conn.URL, s.status.ClusterID)
+		}
+	}
 	var errs []error
 	for _, s := range found {
 		if !s.confirmed {

@@ -47,15 +47,6 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 		return nil, fmt.Errorf("no member answers: %w", errors.Join(errs...))
 	}
 	slices.SortStableFunc(found, better)
-	for _, s := range found {
-		if one := found[0]; s.status.ClusterID != one.status.ClusterID {
-			err := fmt.Errorf("the endpoints belong to different clusters: %s to %s, %s to %s", one.conn.URL, one.status.ClusterID, s.conn.URL, s.status.ClusterID)
-			for _, s := range found {
-				s.conn.Close()
-			}
-			return nil, err
-		}
-	}
 	return found, nil
 }
 
