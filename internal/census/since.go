@@ -2,6 +2,7 @@ package census
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -50,13 +51,7 @@ func (c *Census) Compare(earlier *Census) error {
 		Prefixes: growth(earlier.Prefixes, c.Prefixes),
 	}
 	g.subtract(earlier.Size)
-	var was, is Kubernetes
-	if earlier.Kubernetes != nil {
-		was = *earlier.Kubernetes
-	}
-	if c.Kubernetes != nil {
-		is = *c.Kubernetes
-	}
+	was, is := cmp.Or(earlier.Kubernetes, &Kubernetes{}), cmp.Or(c.Kubernetes, &Kubernetes{})
 	g.Resources, g.Namespaces = growth(was.Resources, is.Resources), growth(was.Namespaces, is.Namespaces)
 	c.Growth = g
 	return nil
@@ -68,9 +63,7 @@ func growth(was, is []Group) []Group {
 		grouped(grown, g.Name, g.Size)
 	}
 	for _, g := range was {
-		var less Size
-		less.subtract(g.Size)
-		grouped(grown, g.Name, less)
+		grouped(grown, g.Name, Size{}).subtract(g.Size)
 	}
 	list := largest(grown)
 	return slices.DeleteFunc(list, func(g Group) bool { return g.Size == Size{} })

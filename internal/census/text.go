@@ -35,7 +35,9 @@ func (c *Census) WriteText(w io.Writer) error {
 	t.line("A defragmentation (ctl defrag) would shrink it to %s, and after a compaction (ctl compact) to %s.", size(d.Defragmented), size(d.Compacted))
 	t.growth(c.Growth)
 	t.kubernetes(c.Kubernetes)
-	t.prefixes(c)
+	if others := c.Heavy(); len(others) > 0 { // the keys that are not of Kubernetes
+		t.groups("PREFIX", "KEYS", t.first(others, manyRows))
+	}
 	t.notes(c)
 	t.keys("LARGEST KEY", c.Largest)
 	t.keys("MOST REWRITTEN KEY", c.Rewritten)
@@ -127,8 +129,13 @@ func (t *text) kubernetes(k *Kubernetes) {
 			row(plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
 		}
 	})
-	t.table("NAMESPACE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS", func(row func(...any)) {
-		for _, g := range t.first(k.Namespaces, fewRows) {
+	t.groups("NAMESPACE", "OBJECTS", t.first(k.Namespaces, fewRows))
+}
+
+// groups prints the sizes of groups, with the headings for their names and their keys.
+func (t *text) groups(name, keys string, groups []Group) {
+	t.table(name+"\tSIZE\tOF FILE\t\t"+keys+"\tOLD REVISIONS", func(row func(...any)) {
+		for _, g := range groups {
 			row(plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions)
 		}
 	})
@@ -144,19 +151,6 @@ func (t *text) first(groups []Group, n int) []Group {
 		others.add(g.Size)
 	}
 	return append(groups[:n:n], others)
-}
-
-// prefixes prints the keys that are not of Kubernetes.
-func (t *text) prefixes(c *Census) {
-	others := c.Heavy()
-	if len(others) == 0 {
-		return
-	}
-	t.table("PREFIX\tSIZE\tOF FILE\t\tKEYS\tOLD REVISIONS", func(row func(...any)) {
-		for _, g := range t.first(others, manyRows) {
-			row(plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions)
-		}
-	})
 }
 
 // notes prints what can be cleaned up, and how.

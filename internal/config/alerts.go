@@ -152,10 +152,7 @@ var requiredKeys = map[string][][]string{
 
 // alerts checks the enabled channels and the webhook token file.
 func (d *document) alerts() {
-	const token = "alertmanager.webhook_token_file"
-	if d.blank(token) {
-		d.failFile(token, "it is empty")
-	}
+	d.notBlank("alertmanager.webhook_token_file", "it is empty")
 	for _, channel := range Channels {
 		if !d.switchedOn(channel) {
 			continue

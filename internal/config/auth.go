@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/x509"
 	"encoding/pem"
@@ -122,12 +123,12 @@ func (f *File) Identity() Identity {
 	file := func(name string) string { return d.filename("api.auth." + name) }
 	lasting := func(name string) time.Duration { return get[time.Duration](d, "api.auth."+name) }
 	list := func(name string) []string { return slices.Clone(get[[]string](d, "api.auth."+name)) }
-	i := Identity{
+	return Identity{
 		TokensFile: file("tokens_file"), UserClaim: text("username_claim"), GroupsClaim: text("groups_claim"),
 		Leeway: lasting("leeway"), MaxLifetime: lasting("max_lifetime"), ExternalURL: f.ExternalURL(),
 		OIDC: OIDC{
 			IssuerURL: text("oidc.issuer_url"), ClientID: text("oidc.client_id"), ClientSecretFile: file("oidc.client_secret_file"),
-			Audience: text("oidc.audience"), Algorithms: list("oidc.algorithms"), Login: get[bool](d, "api.auth.oidc.login"),
+			Audience: cmp.Or(text("oidc.audience"), text("oidc.client_id")), Algorithms: list("oidc.algorithms"), Login: get[bool](d, "api.auth.oidc.login"),
 			Scopes: list("oidc.scopes"), Session: lasting("oidc.session"),
 		},
 		JWT: JWT{PublicKeyFile: file("jwt.public_key_file"), Issuer: text("jwt.issuer"), Audience: text("jwt.audience"), Algorithms: list("jwt.algorithms")},
@@ -136,10 +137,6 @@ func (f *File) Identity() Identity {
 			ClientSecretFile: file("introspection.client_secret_file"), Audience: text("introspection.audience"),
 		},
 	}
-	if i.OIDC.Audience == "" {
-		i.OIDC.Audience = i.OIDC.ClientID
-	}
-	return i
 }
 
 // Ways are the authentication methods, by their prefix in bindings.
@@ -193,9 +190,7 @@ func (d *document) auth(clusters []Cluster) {
 		}
 	}
 	for _, name := range []string{"oidc.client_secret_file", "introspection.client_secret_file"} {
-		if d.blank(at + name) {
-			d.failFile(at+name, "it is empty")
-		}
+		d.notBlank(at+name, "it is empty")
 	}
 	for _, path := range d.elements("api.auth.bindings") {
 		d.binding(path, clusters)

@@ -203,7 +203,7 @@ func (d *document) fault(path string, f fault) {
 
 // setAt finds where a key of a cluster was set: in the cluster, or for all clusters.
 func (d *document) setAt(path, key string) (string, Origin) {
-	name := d.fileKey(key)
+	name := fileKey(key)
 	own := path + "." + name
 	at := d.settings[own].origin
 	all := "monitoring." + name
@@ -215,13 +215,9 @@ func (d *document) setAt(path, key string) (string, Origin) {
 
 // fileKey returns a key as it is written in the file. Internally, thresholds have
 // different names, because they use base units.
-func (d *document) fileKey(key string) string {
-	name, ok := strings.CutPrefix(key, "thresholds.")
-	if !ok {
-		return key
-	}
+func fileKey(key string) string {
 	for _, l := range limits {
-		if l.Name == name {
+		if "thresholds."+l.Name == key {
 			return "thresholds." + l.key
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -30,10 +31,7 @@ func (f File) String() string {
 	if f.c == nil {
 		return "no configuration"
 	}
-	name := f.c.doc.file
-	if name == "" {
-		name = "command line"
-	}
+	name := cmp.Or(f.c.doc.file, "command line")
 	return fmt.Sprintf("configuration of %s with %d cluster(s)", name, len(f.c.clusters))
 }
 

@@ -33,9 +33,7 @@ func (d *document) filename(path string) string {
 func (d *document) files(path string) {
 	d.authorities(path + ".tls.ca_file")
 	d.keyPair(path+".tls.cert_file", path+".tls.key_file")
-	if d.blank(path + ".auth.password_file") {
-		d.failFile(path+".auth.password_file", "the file is empty")
-	}
+	d.notBlank(path+".auth.password_file", "the file is empty")
 	d.operatorFiles(path + ".operations")
 	if data, ok := d.read(path + ".file"); ok {
 		_, err := ParseTargets(d.filename(path+".file"), data, get[bool](d, path+".tls.enabled"))
@@ -74,10 +72,11 @@ func (d *document) read(key string) ([]byte, bool) {
 	return data, true
 }
 
-// blank reports whether the file that a key names can be read, but has no text.
-func (d *document) blank(key string) bool {
-	data, ok := d.read(key)
-	return ok && len(bytes.TrimSpace(data)) == 0
+// notBlank checks the file that a key names, and reports message if it has no text.
+func (d *document) notBlank(key, message string) {
+	if data, ok := d.read(key); ok && len(bytes.TrimSpace(data)) == 0 {
+		d.failFile(key, message)
+	}
 }
 
 // failFile reports a problem of the file that a key names.

@@ -125,7 +125,6 @@ func buildIndex(all []*key) map[string]*key {
 // Flag is a setting that can be given on the command line.
 type Flag struct {
 	Name    string // without dashes
-	Env     string // the corresponding environment variable
 	Key     string // in the file
 	Default string
 	Help    string
@@ -138,7 +137,7 @@ func Flags() []Flag {
 	for _, k := range keys {
 		if k.flag != "" {
 			all = append(all, Flag{
-				Name: k.flag, Env: k.env(), Key: k.path, Default: k.def,
+				Name: k.flag, Key: k.path, Default: k.def,
 				Help: k.help(), Switch: k.kind == kindBool,
 			})
 		}
@@ -148,12 +147,9 @@ func Flags() []Flag {
 
 // help is the help text of the flag.
 func (k *key) help() string {
-	text := plain(k.doc)
+	text := strings.ReplaceAll(k.doc, "`", "") // without markup
 	if k.etcdctl != "" {
 		text += " Falls back to " + k.etcdctl + "."
 	}
 	return text
 }
-
-// plain removes the markup from documentation.
-func plain(doc string) string { return strings.ReplaceAll(doc, "`", "") }

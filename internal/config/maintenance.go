@@ -40,8 +40,6 @@ var maintenanceKeys = []key{
 // Hours is a time range within the day. The zero value is the whole day.
 type Hours struct{ from, to time.Duration } // since midnight; to is before from if the range spans midnight
 
-var errNoHours = errors.New("is not a time range such as 22:00-05:30")
-
 // ParseHours parses a range such as "22:00-05:30"; empty means the whole day.
 func ParseHours(s string) (Hours, error) {
 	h, err := parseHours(s)
@@ -55,17 +53,13 @@ func parseHours(s string) (Hours, error) {
 	if s == "" {
 		return Hours{}, nil
 	}
-	from, to, ok := strings.Cut(s, "-")
-	if !ok {
-		return Hours{}, errNoHours
-	}
-	var h Hours
+	from, to, _ := strings.Cut(s, "-")
 	begin, errFrom := time.Parse("15:04", strings.TrimSpace(from))
 	end, errTo := time.Parse("15:04", strings.TrimSpace(to))
 	if errFrom != nil || errTo != nil {
-		return Hours{}, errNoHours
+		return Hours{}, errors.New("is not a time range such as 22:00-05:30")
 	}
-	h.from, h.to = sinceMidnight(begin), sinceMidnight(end)
+	h := Hours{sinceMidnight(begin), sinceMidnight(end)}
 	if h.from == h.to {
 		return Hours{}, errors.New("begins and ends at the same time: leave it empty for the whole day")
 	}

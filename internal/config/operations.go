@@ -40,7 +40,5 @@ func (d *document) operatorFiles(path string) {
 		}
 	}
 	d.keyPair(path+".cert_file", path+".key_file")
-	if d.blank(path + ".password_file") {
-		d.failFile(path+".password_file", "it is empty")
-	}
+	d.notBlank(path+".password_file", "it is empty")
 }

@@ -34,9 +34,7 @@ func (o Origin) String() string {
 	switch {
 	case o.Source == Default:
 		return "default"
-	case o.Source != InFile:
-		return o.Name
-	case o.Line == 0:
+	case o.Source != InFile, o.Line == 0:
 		return o.Name
 	case o.Column == 0:
 		return o.Name + ":" + strconv.Itoa(o.Line)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -166,7 +167,7 @@ func (f *File) Remediation() Remediation {
 	d := f.c.doc
 	r := Remediation{Enabled: get[bool](d, "remediation.enabled"), DryRun: get[bool](d, "remediation.dry_run"), Cooldown: get[time.Duration](d, "remediation.cooldown")}
 	for _, path := range d.elements("remediation.policies") {
-		if p, err := d.policy(path); err == nil { // otherwise remediation is off
+		if p, _, err := d.policy(path); err == nil { // otherwise remediation is off
 			r.Policies = append(r.Policies, p)
 		}
 	}
@@ -194,15 +195,8 @@ func (t Trigger) policy() Policy {
 	return Policy{Name: t.Name, Trigger: t.Name, Action: t.Actions[0], When: when, Mode: Plan, PerDay: 2}
 }
 
-// wrongKey is an error in the value of a key.
-type wrongKey struct {
-	error
-
-	key string
-}
-
-// policy reads the policy at path.
-func (d *document) policy(path string) (Policy, error) {
+// policy reads the policy at path. With an error, key is the one whose value is wrong.
+func (d *document) policy(path string) (p Policy, key string, err error) {
 	text := func(name string) string { return get[string](d, path+"."+name) }
 	trigger, key := text("trigger"), "trigger"
 	if trigger == "" {
@@ -210,31 +204,29 @@ func (d *document) policy(path string) (Policy, error) {
 	}
 	names := mapped(Triggers, func(t Trigger) string { return t.Name })
 	if err := oneOf(names...)(trigger); err != nil {
-		return Policy{}, wrongKey{fmt.Errorf("%s %w", Quote(trigger), err), key}
+		return Policy{}, key, fmt.Errorf("%s %w", Quote(trigger), err)
 	}
 	of := Triggers[slices.Index(names, trigger)]
-	p := of.policy()
+	p = of.policy()
 	p.Name, p.Mode = text("name"), text("mode")
 	if action := text("action"); action != "" {
 		if err := oneOf(of.Actions...)(action); err != nil {
-			return p, wrongKey{fmt.Errorf("%s %w for the trigger %s", Quote(action), err, trigger), "action"}
+			return p, "action", fmt.Errorf("%s %w for the trigger %s", Quote(action), err, trigger)
 		}
 		p.Action = action
 	}
 	own, err := ParseWhen(text("when"))
 	if err != nil {
-		return p, wrongKey{fmt.Errorf("%s %w", Quote(text("when")), err), "when"}
+		return p, "when", fmt.Errorf("%s %w", Quote(text("when")), err)
 	}
 	if len(own.All) > 0 {
 		p.When.All = own.All
 	}
-	if own.For > 0 {
-		p.When.For = own.For
-	}
+	p.When.For = cmp.Or(own.For, p.When.For)
 	p.PerDay = int(get[int64](d, path+".max_per_day"))
 	p.Hours, _ = ParseHours(text("hours")) // cannot fail: the key has been validated
 	p.Clusters, p.Labels = slices.Clone(get[[]string](d, path+".clusters")), maps.Clone(get[map[string]string](d, path+".labels"))
-	return p, nil
+	return p, "", nil
 }
 
 // remediation checks the policies. Earlier versions accepted any words in them, as long as
@@ -256,9 +248,9 @@ func (d *document) remediation(clusters []Cluster) {
 			report(name.origin, path+".name", "the name is already used by another policy (%s)", first.at())
 		}
 		seen[get[string](d, path+".name")] = name.origin
-		p, err := d.policy(path)
-		if wrong, ok := errors.AsType[wrongKey](err); ok && !d.failed(path) {
-			report(d.settings[path+"."+wrong.key].origin, path+"."+wrong.key, "%s", wrong)
+		p, key, err := d.policy(path)
+		if err != nil && !d.failed(path) {
+			report(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		}
 		d.selected(path, clusters, report)
 		if !p.Acts() || d.failed(path) {

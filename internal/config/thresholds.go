@@ -74,13 +74,10 @@ func ThresholdNames() []string {
 func (t Thresholds) Effective(voters int, known bool) []Threshold {
 	list := make([]Threshold, 0, len(limits))
 	for _, d := range limits {
-		v, ok := t[d.Name]
-		if !ok && d.def == "" {
+		if _, set := t[d.Name]; !set && d.def == "" {
 			continue
 		}
-		if !ok {
-			v = d.Value
-		}
+		v := t.get(d.Name)
 		if d.Name == "min_available_nodes" && known {
 			v = min(v, float64(voters))
 		}

@@ -211,15 +211,9 @@ func makeRoom(in Input, _ cluster.HealthReason) []Step {
 		return []Step{{"Check the size of the databases:", []string{"etcdctl endpoint status --cluster -w table"}}}
 	}
 	list := slices.Clone(v.List)
-	slices.SortStableFunc(list, func(a, b cluster.ListedMember) int {
-		leads := func(m cluster.ListedMember) int {
-			if m.ID == v.Leader.Leader {
-				return 1
-			}
-			return 0
-		}
-		return cmp.Compare(leads(a), leads(b))
-	})
+	if i := slices.IndexFunc(list, func(m cluster.ListedMember) bool { return m.ID == v.Leader.Leader }); i >= 0 {
+		list = append(slices.Delete(list, i, i+1), v.List[i])
+	}
 	var defragment []string
 	for _, m := range list {
 		if works := in.View.Endpoints[m.ID]; works != "" {
