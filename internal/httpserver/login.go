@@ -265,26 +265,26 @@ func (l *Login) End(w http.ResponseWriter, r *http.Request) error {
 		l.sessions.end(c.Value)
 	}
 	l.setCookie(w, "session", "", 0)
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	return loggedOut.Execute(w, l.prefix+LoginPath)
+	return showNotice(w, http.StatusOK, loggedOut, l.prefix+LoginPath)
 }
 
-var loggedOut = template.Must(template.New("").Parse(`<!DOCTYPE html>
-<html lang="en"><head><meta charset="utf-8"><title>etcd-monitor</title></head>
-<body><p>You are logged out of etcd-monitor. You may still be logged in at the login provider.</p><p><a href="{{.}}">Log in</a></p></body></html>
-`))
+const loggedOut = `<p>You are logged out of etcd-monitor. You may still be logged in at the login provider.</p><p><a href="{{.}}">Log in</a></p>`
 
 // Refuse tells a logged-in user that the page requires a role. Groups are read at the
 // login, so a new group takes effect only at the next one.
 func (l *Login) Refuse(w http.ResponseWriter, name string) error {
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(http.StatusForbidden)
-	return refused.Execute(w, struct{ Name, Logout string }{name, l.prefix + LogoutPath})
+	return showNotice(w, http.StatusForbidden, refused, struct{ Name, Logout string }{name, l.prefix + LogoutPath})
 }
 
-var refused = template.Must(template.New("").Parse(`<!DOCTYPE html>
-<html lang="en"><head><meta charset="utf-8"><title>etcd-monitor</title></head>
-<body><p>You are logged in as {{.Name}}, but have no role that allows you to see this page.</p>
+const refused = `<p>You are logged in as {{.Name}}, but have no role that allows you to see this page.</p>
 <p>If you have just been given a role, log out and log in again.</p>
-<form method="post" action="{{.Logout}}"><button>Log out</button></form></body></html>
-`))
+<form method="post" action="{{.Logout}}"><button>Log out</button></form>`
+
+// showNotice sends a page with a template as its body. Notices are rare, so they are parsed each time.
+func showNotice(w http.ResponseWriter, status int, body string, data any) error {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	return template.Must(template.New("").Parse(`<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8"><title>etcd-monitor</title></head>
+<body>`+body+"</body></html>\n")).Execute(w, data)
+}

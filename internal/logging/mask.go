@@ -3,6 +3,7 @@ package logging
 import (
 	"regexp"
 	"strings"
+	"sync"
 )
 
 const mask = "<redacted>"
@@ -53,10 +54,13 @@ func Masked(text string) string {
 	return text
 }
 
-// jsonSecret matches a JSON field whose name ends with one of secretKeys.
-var jsonSecret = regexp.MustCompile(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
+// jsonSecret matches a JSON field whose name ends with one of secretKeys. Few processes
+// ever log JSON values, so it is compiled on first use.
+var jsonSecret = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
+})
 
 // maskedFields masks the strings of secret fields in JSON.
 func maskedFields(text string) string {
-	return jsonSecret.ReplaceAllString(text, `${1}"`+mask+`"`)
+	return jsonSecret().ReplaceAllString(text, `${1}"`+mask+`"`)
 }

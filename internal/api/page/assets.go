@@ -6,10 +6,10 @@ import (
 	"embed"
 	"encoding/hex"
 	"hash/fnv"
-	"io/fs"
 	"mime"
 	"net/http"
 	"path"
+	"sync"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
@@ -21,25 +21,21 @@ import (
 var assets embed.FS
 
 // assetURL returns the path of a file below the root. It changes with the content.
-func assetURL(name string) string { return "static/" + name + "?v=" + versions[name] }
+func assetURL(name string) string { return "static/" + name + "?v=" + versions()[name] }
 
-var versions = func() map[string]string {
+// versions has a hash of each file. It is computed on first use, because reading the files
+// makes them resident.
+var versions = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
-	entries, err := fs.ReadDir(assets, "static")
-	if err != nil {
-		panic(err) // it is embedded
-	}
+	entries, _ := assets.ReadDir("static") // what is embedded can be read
 	for _, e := range entries {
-		content, err := assets.ReadFile("static/" + e.Name())
-		if err != nil {
-			panic(err) // it is embedded
-		}
+		content, _ := assets.ReadFile("static/" + e.Name())
 		sum := fnv.New64a()
 		_, _ = sum.Write(content)
 		all[e.Name()] = hex.EncodeToString(sum.Sum(nil))
 	}
 	return all
-}()
+})
 
 // serveAsset serves a file. At the address with its version, the file never changes.
 func serveAsset(w http.ResponseWriter, r *http.Request) error {
@@ -50,7 +46,7 @@ func serveAsset(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Content-Type", cmp.Or(mime.TypeByExtension(path.Ext(name)), "text/plain; charset=utf-8"))
 	w.Header().Set("Cache-Control", "no-cache")
-	if r.URL.Query().Get("v") == versions[name] {
+	if r.URL.Query().Get("v") == versions()[name] {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	return send(w, r, bytes.NewReader(content))

@@ -26,6 +26,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
@@ -101,7 +102,10 @@ type pages struct {
 //go:embed templates/*.tmpl
 var templateFiles embed.FS
 
-var templates = template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
+// templates are parsed on first use: a server that is only scraped does not need the memory.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
+})
 
 // policy lets a page load files from this server only.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
@@ -204,7 +208,7 @@ func draw(name, root string, model any) ([]byte, error) {
 // render executes a template. No text in the result can reorder the text around it.
 func render(name string, data any) ([]byte, error) {
 	var b strings.Builder
-	err := templates.ExecuteTemplate(&b, name, data)
+	err := templates().ExecuteTemplate(&b, name, data)
 	return []byte(textfile.Visible(b.String())), err
 }
 

@@ -17,11 +17,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// markdown renders runbooks. Raw HTML in them is omitted.
-var markdown = goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
-	parser.WithAutoHeadingID(), parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
-))
-
 // runbookLinks turns links between the files into links between the pages.
 type runbookLinks struct{}
 
@@ -90,8 +85,11 @@ type runbookIndex struct {
 	Commands template.HTML
 }
 
-// drawn converts bundled Markdown to HTML.
+// drawn converts bundled Markdown to HTML. Raw HTML in it is omitted.
 func drawn(page []byte) (template.HTML, error) {
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
+		parser.WithAutoHeadingID(), parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
+	))
 	var html bytes.Buffer
 	if err := markdown.Convert(page, &html); err != nil {
 		return "", err
