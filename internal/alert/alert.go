@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -61,14 +63,15 @@ const (
 type Receiver struct {
 	opts  Options
 	slots chan struct{} // limits the number of requests that are read at the same time
+	// rejections limits log lines about rejected requests, because anybody can cause them.
+	rejections *rate.Limiter
 
 	mu sync.Mutex // guards what follows
 	// unstored has the changes that the storage has not confirmed, by fingerprint.
 	unstored map[string][]store.Record
 	known    map[string]*Alert
-	changes  []Alert   // oldest first
-	heard    bool      // a notification was accepted
-	refused  time.Time // when a rejected request was last logged
+	changes  []Alert // oldest first
+	heard    bool    // a notification was accepted
 }
 
 // New returns a Receiver.
@@ -77,7 +80,10 @@ func New(o Options) *Receiver {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Receiver{opts: o, slots: make(chan struct{}, maxRequests), known: map[string]*Alert{}, unstored: map[string][]store.Record{}}
+	return &Receiver{
+		opts: o, slots: make(chan struct{}, maxRequests), rejections: rate.NewLimiter(rate.Every(time.Minute), 1),
+		known: map[string]*Alert{}, unstored: map[string][]store.Record{},
+	}
 }
 
 // Changes returns the latest state changes, newest first: one when an alert starts firing and one
@@ -138,10 +144,8 @@ func (r *Receiver) take(a Alert) bool {
 		r.forget()
 	}
 	if changed {
-		if len(r.changes) >= r.opts.Keep {
-			r.changes = append(r.changes[:0], r.changes[len(r.changes)-r.opts.Keep+1:]...)
-		}
 		r.changes = append(r.changes, a)
+		r.changes = slices.Delete(r.changes, 0, max(len(r.changes)-r.opts.Keep, 0))
 	}
 	return changed
 }

@@ -44,12 +44,21 @@ type Silence struct {
 	StartsAt  time.Time `json:"startsAt"`
 	EndsAt    time.Time `json:"endsAt"`
 	UpdatedAt time.Time `json:"updatedAt"`
-	Matchers  []struct {
-		Name    string `json:"name"`
-		Value   string `json:"value"`
-		IsRegex bool   `json:"isRegex"`
-		IsEqual *bool  `json:"isEqual"` // nil means true
-	} `json:"matchers"`
+	Matchers  []Matcher `json:"matchers"`
+}
+
+// Matcher is a condition of a silence.
+type Matcher struct {
+	Name    string `json:"name"`
+	Value   string `json:"value"`
+	IsRegex bool   `json:"isRegex"`
+	IsEqual *bool  `json:"isEqual"` // nil means true
+}
+
+// Operator returns one of =, !=, =~ and !~.
+func (m Matcher) Operator() string {
+	equal := m.IsEqual == nil || *m.IsEqual
+	return map[[2]bool]string{{true, false}: "=", {true, true}: "=~", {false, false}: "!=", {false, true}: "!~"}[[2]bool{equal, m.IsRegex}]
 }
 
 // Alertmanager reads alerts and silences from a single Alertmanager or a cluster. It is safe for
@@ -101,12 +110,10 @@ func (a *Alertmanager) Silences() ([]Silence, error) {
 
 // gettable is an alert in Alertmanager's API.
 type gettable struct {
-	Labels       map[string]string `json:"labels"`
-	Annotations  map[string]string `json:"annotations"`
-	StartsAt     time.Time         `json:"startsAt"`
-	UpdatedAt    time.Time         `json:"updatedAt"`
-	GeneratorURL string            `json:"generatorURL"`
-	Status       struct {
+	rawAlert // whose status has another type here
+
+	UpdatedAt time.Time `json:"updatedAt"`
+	Status    struct {
 		State       string   `json:"state"`
 		SilencedBy  []string `json:"silencedBy"`
 		InhibitedBy []string `json:"inhibitedBy"`
@@ -114,8 +121,8 @@ type gettable struct {
 }
 
 func activeOf(g gettable) Active {
-	t := rawAlert{Status: "firing", Labels: g.Labels, Annotations: g.Annotations, StartsAt: g.StartsAt, GeneratorURL: g.GeneratorURL}
-	return Active{Alert: t.alert("", g.UpdatedAt), State: g.Status.State, SilencedBy: g.Status.SilencedBy, InhibitedBy: g.Status.InhibitedBy}
+	g.rawAlert.Status = "firing"
+	return Active{Alert: g.alert("", g.UpdatedAt), State: g.Status.State, SilencedBy: g.Status.SilencedBy, InhibitedBy: g.Status.InhibitedBy}
 }
 
 // ask returns the cached response if it is recent enough. Otherwise it tries one instance after the

@@ -5,7 +5,6 @@ import (
 	"io"
 	"mime"
 	"net/http"
-	"time"
 )
 
 const (
@@ -34,23 +33,10 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.WriteHeader(code)
 		return
 	}
-	if r.mayLog() {
+	if r.rejections.AllowN(r.opts.Now(), 1) {
 		r.opts.Logger.Warn("notification from Alertmanager rejected", "reason", why, "status", code, "remote", req.RemoteAddr)
 	}
 	http.Error(w, why, code)
-}
-
-// mayLog reports whether to log a rejected request. The limit is one per minute, because
-// anybody can cause them.
-func (r *Receiver) mayLog() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	now := r.opts.Now()
-	if now.Sub(r.refused) < time.Minute {
-		return false
-	}
-	r.refused = now
-	return true
 }
 
 // receive processes a notification and returns the result.

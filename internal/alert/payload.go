@@ -104,10 +104,7 @@ func (t *rawAlert) alert(receiver string, now time.Time) Alert {
 func fingerprint(labels map[string]string) string {
 	h := fnv.New64a()
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		for _, s := range []string{name, labels[name]} {
-			_, _ = h.Write([]byte(s))
-			_, _ = h.Write([]byte{0xff})
-		}
+		fmt.Fprintf(h, "%s\xff%s\xff", name, labels[name])
 	}
 	return fmt.Sprintf("%016x", h.Sum64())
 }

@@ -15,6 +15,7 @@
 package logging
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -46,10 +47,7 @@ type Options struct {
 // Lines are not buffered; flush returns an error if some could not be written, which cannot
 // be logged.
 func New(o Options) (logger *slog.Logger, flush func() error, err error) {
-	level := o.Var
-	if level == nil {
-		level = &slog.LevelVar{}
-	}
+	level := cmp.Or(o.Var, &slog.LevelVar{})
 	if err := SetLevel(level, o.Level); err != nil {
 		return nil, nil, err
 	}
@@ -71,9 +69,7 @@ func New(o Options) (logger *slog.Logger, flush func() error, err error) {
 
 // SetLevel sets the minimum level to one of Levels; "" means info.
 func SetLevel(v *slog.LevelVar, name string) error {
-	if name == "" {
-		name = "info"
-	}
+	name = cmp.Or(name, "info")
 	var level slog.Level
 	// Accept only these four names. slog would also accept "INFO+2".
 	if !slices.Contains(Levels, name) || level.UnmarshalText([]byte(name)) != nil {

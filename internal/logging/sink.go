@@ -1,6 +1,7 @@
 package logging
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -43,9 +44,7 @@ func (s *sink) Log(kv ...any) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.lost++
-		if s.first == nil {
-			s.first = err
-		}
+		s.first = cmp.Or(s.first, err)
 	}
 	return err
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/prometheus/client_golang/api"
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
+	"golang.org/x/time/rate"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -46,9 +47,8 @@ type Reader struct {
 	client api.Client
 	log    *slog.Logger
 	strict atomic.Bool // the server rejects parameters that Prometheus does not have
-
-	mu     sync.Mutex // guards warned
-	warned time.Time  // when a partial response was last logged
+	// partial limits log lines about partial responses, because open pages cause one every few seconds.
+	partial rate.Sometimes
 }
 
 // New returns a Reader. The CA file is read now and must be valid; the other
@@ -66,7 +66,7 @@ func New(c config.Prometheus, log *slog.Logger) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, log: log}, nil
+	return &Reader{client: client, log: log, partial: rate.Sometimes{Interval: time.Hour}}, nil
 }
 
 // login adds the credentials to requests.
@@ -186,22 +186,12 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 		return store.Past{}, err
 	}
 	past.Rows, past.Partial = ordered(rows), server.missing != ""
-	if past.Partial && r.mayWarn() {
-		r.log.Warn("only part of the history was returned by Prometheus", "cluster", s.Cluster, "reason", server.missing)
+	if past.Partial {
+		r.partial.Do(func() {
+			r.log.Warn("only part of the history was returned by Prometheus", "cluster", s.Cluster, "reason", server.missing)
+		})
 	}
 	return past, nil
-}
-
-// mayWarn reports whether to log a partial response: at most one per hour, because open
-// pages cause one every few seconds.
-func (r *Reader) mayWarn() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if time.Since(r.warned) < time.Hour {
-		return false
-	}
-	r.warned = time.Now()
-	return true
 }
 
 // place identifies a row in the result.
