@@ -148,21 +148,12 @@ func (a *Authenticator) bearer(ctx context.Context, token string) (Caller, error
 
 // unusable has the files that could not be read the last time, so that it is logged once,
 // not for each request. The zero value is empty.
-type unusable struct {
-	mu     sync.Mutex // guards what follows
-	failed map[string]bool
-}
+type unusable struct{ failed sync.Map }
 
 // news reports whether the file has just become unusable because of err.
 func (u *unusable) news(path string, err error) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.failed == nil {
-		u.failed = map[string]bool{}
-	}
-	was := u.failed[path]
-	u.failed[path] = err != nil
-	return err != nil && !was
+	was, _ := u.failed.Swap(path, err != nil)
+	return err != nil && was != true
 }
 
 // staticTokens are the tokens of a file, which is read again when it changes. If the

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/subtle"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"reflect"
@@ -103,7 +102,7 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 	if info.caller.Method == ByPassword || refusal != nil && refusal.Status != http.StatusUnauthorized {
 		return info, refusal
 	}
-	token, err := s.tokens.check(r)
+	token, err := s.checkToken(r)
 	info.caller.ForPath = token != nil && err == nil
 	if info.caller.ForPath && !trusted {
 		info.caller.Name, info.caller.Method, info.caller.Known = token.Name, ByToken, true
@@ -152,15 +151,8 @@ func (i *requestInfo) valid(r *http.Request) bool {
 
 // isLoopback reports whether address, "host:port" or only a host, is a loopback address.
 func isLoopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		host = strings.Trim(address, "[]")
-	}
-	if strings.EqualFold(host, "localhost") {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
+	host := strings.Trim(HostOf(address), "[]")
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 // proxyHeaders are the headers in which proxies name their client, besides
@@ -185,31 +177,24 @@ func forwarded(r *http.Request) bool {
 	return false
 }
 
-// tokens checks the tokens in Options.
-type tokens struct {
-	log   *slog.Logger
-	list  []Token
-	files unusable
-}
-
-// check returns the token for the path of r, nil if there is none, and an error if r
-// does not have it.
-func (t *tokens) check(r *http.Request) (*Token, *Error) {
-	for i := range t.list {
-		token := &t.list[i]
+// checkToken returns the token of the Options for the path of r, nil if there is none, and an
+// error if r does not have it.
+func (s *Server) checkToken(r *http.Request) (*Token, *Error) {
+	for i := range s.opts.Tokens {
+		token := &s.opts.Tokens[i]
 		// http.ServeMux may interpret a path with unusual escapes differently.
 		if token.Path != r.URL.Path || r.URL.RawPath != "" {
 			continue
 		}
 		want, err := readToken(token.File)
-		if t.files.news(token.File, err) {
-			t.log.Error("cannot read token", "token", token.Name, "file", token.File, "err", err)
+		if s.files.news(token.File, err) {
+			s.log.Error("cannot read token", "token", token.Name, "file", token.File, "err", err)
 		}
 		if err != nil {
 			return token, &Error{Status: http.StatusServiceUnavailable, Message: "the configured token cannot be read; see the log"}
 		}
 		shown, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-		if !ok || subtle.ConstantTimeCompare([]byte(shown), want) != 1 {
+		if !ok || subtle.ConstantTimeCompare([]byte(shown), []byte(want)) != 1 {
 			return token, &Error{Status: http.StatusUnauthorized, Message: "missing or invalid token"}
 		}
 		return token, nil
@@ -218,14 +203,11 @@ func (t *tokens) check(r *http.Request) (*Token, *Error) {
 }
 
 // readToken reads a file of one line.
-func readToken(name string) ([]byte, error) {
+func readToken(name string) (string, error) {
 	text, err := textfile.Secret(name)
-	if err != nil {
-		return nil, err
-	}
 	token := strings.TrimSpace(text)
-	if token == "" {
-		return nil, errors.New("the file is empty")
+	if err == nil && token == "" {
+		err = errors.New("the file is empty")
 	}
-	return []byte(token), nil
+	return token, err
 }

@@ -31,6 +31,15 @@ func ReadBody(r *http.Request, from io.Reader) (*Body, error) {
 	return &Body{coding: coding, bytes: buf.Bytes()}, err
 }
 
+// Send sends content as the response to r, compressed if the client accepts that.
+func Send(w http.ResponseWriter, r *http.Request, content []byte) error {
+	body, err := ReadBody(r, bytes.NewReader(content))
+	if err == nil {
+		body.Send(w)
+	}
+	return err
+}
+
 // Send sends b. Set other headers before. Errors of the connection are ignored.
 func (b *Body) Send(w http.ResponseWriter) {
 	h := w.Header()

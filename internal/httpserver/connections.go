@@ -139,17 +139,10 @@ func (c *connections) mark(ctx context.Context, vital bool) {
 // ClientOf returns the host of a remote address. Of an IPv6 address, it returns the /64
 // network, because one host can use all of it.
 func ClientOf(address string) string {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return address
-	}
+	host := HostOf(address)
 	ip, err := netip.ParseAddr(host)
 	if err != nil || ip.Unmap().Is4() {
 		return host
 	}
-	network, err := ip.WithZone("").Prefix(64)
-	if err != nil {
-		return host
-	}
-	return network.String()
+	return netip.PrefixFrom(ip, 64).Masked().String()
 }

@@ -21,6 +21,14 @@ func private(r *http.Request) bool {
 	return only
 }
 
+// HostOf returns an address without its port, if it has one.
+func HostOf(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
+	}
+	return address
+}
+
 // behindProxy reports whether clients on other hosts reach a listener that only this host
 // can connect to. Then a proxy forwards their requests, possibly without any trace: since
 // 1.29.7, requests from nginx look like those of a program on this host.
@@ -35,11 +43,7 @@ func (s *Server) misled(r *http.Request) *Error {
 	if !private(r) || r.Host == "" || isLoopback(r.Host) {
 		return nil
 	}
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = r.Host
-	}
-	if slices.ContainsFunc(s.opts.Hosts, func(own string) bool { return strings.EqualFold(own, host) }) {
+	if slices.ContainsFunc(s.opts.Hosts, func(own string) bool { return strings.EqualFold(own, HostOf(r.Host)) }) {
 		return nil
 	}
 	if s.opts.AnyHost != nil && s.opts.AnyHost(r) {

@@ -91,7 +91,7 @@ func (i *introspection) question(ctx context.Context, token string) (introspecte
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Accept", "application/json")
-	r.SetBasicAuth(url.QueryEscape(i.settings.ClientID), url.QueryEscape(string(secret)))
+	r.SetBasicAuth(url.QueryEscape(i.settings.ClientID), url.QueryEscape(secret))
 	resp, err := i.client.Do(r)
 	if err != nil {
 		return introspected{}, err

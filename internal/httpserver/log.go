@@ -30,9 +30,7 @@ func (r *Recorder) WriteHeader(status int) {
 
 // Write implements http.ResponseWriter.
 func (r *Recorder) Write(b []byte) (int, error) {
-	if r.Status == 0 {
-		r.Status = http.StatusOK
-	}
+	r.Status = cmp.Or(r.Status, http.StatusOK)
 	n, err := r.ResponseWriter.Write(b)
 	r.bytes += int64(n)
 	r.err = cmp.Or(r.err, err)
@@ -41,9 +39,7 @@ func (r *Recorder) Write(b []byte) (int, error) {
 
 // FlushError is for http.ResponseController. Flushing begins the response.
 func (r *Recorder) FlushError() error {
-	if r.Status == 0 {
-		r.Status = http.StatusOK
-	}
+	r.Status = cmp.Or(r.Status, http.StatusOK)
 	err := http.NewResponseController(r.ResponseWriter).Flush()
 	r.err = cmp.Or(r.err, err)
 	return err

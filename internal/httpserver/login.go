@@ -127,11 +127,9 @@ func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
 		RedirectURL: l.external.String() + l.prefix + CallbackPath,
 	}
 	if l.settings.ClientSecretFile != "" {
-		secret, err := readToken(l.settings.ClientSecretFile)
-		if err != nil {
+		if c.ClientSecret, err = readToken(l.settings.ClientSecretFile); err != nil {
 			return nil, fmt.Errorf("client secret for the login: %w", err)
 		}
-		c.ClientSecret = string(secret)
 	}
 	return c, nil
 }

@@ -67,8 +67,8 @@ type Server struct {
 	opts      Options
 	log       *slog.Logger
 	next      http.Handler
-	guard     *guard // nil without a web configuration file
-	tokens    tokens
+	guard     *guard    // nil without a web configuration file
+	files     unusable  // of Options.Tokens
 	strange   sync.Once // warns about the first request that AnyHost accepts
 	http      *http.Server
 	tls       bool // not the same as http.TLSConfig != nil, because net/http may set that
@@ -110,7 +110,7 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 	}
 	o.Grace = cmp.Or(o.Grace, defaultGrace)
 	s := &Server{
-		opts: o, log: logger, next: h, tokens: tokens{log: logger, list: o.Tokens},
+		opts: o, log: logger, next: h, inFlight: inFlight{changed: sync.NewCond(new(sync.Mutex))},
 		places:   newConnections(cmp.Or(o.MaxConnections, connectionsFor(maxFiles()))),
 		outgoing: map[bool]*outgoing{true: newOutgoing(maxOutgoing), false: newOutgoing(maxOutgoing)},
 	}
@@ -215,9 +215,7 @@ func (s *Server) Run(ctx context.Context) error {
 		failed = append(failed, fmt.Errorf("serve HTTP: %w", err))
 		running--
 	}
-	if err := s.shutdown(context.WithoutCancel(ctx)); err != nil {
-		failed = append(failed, err)
-	}
+	failed = append(failed, s.shutdown(context.WithoutCancel(ctx)))
 	for range running {
 		if err := <-ended; err != nil && !errors.Is(err, http.ErrServerClosed) {
 			failed = append(failed, fmt.Errorf("serve HTTP: %w", err))
@@ -278,9 +276,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if refusal != nil && refusal.Status == http.StatusUnauthorized && preflight(r) {
 		refusal = nil
 	}
-	if misled := s.misled(r); misled != nil {
-		refusal = misled
-	}
+	refusal = cmp.Or(s.misled(r), refusal)
 	r = r.WithContext(context.WithValue(r.Context(), infoKey{}, info))
 	if s.log.Enabled(r.Context(), slog.LevelDebug) {
 		began, recorded := time.Now(), &Recorder{ResponseWriter: w}
@@ -306,36 +302,28 @@ func preflight(r *http.Request) bool {
 // inFlight counts the running requests. A sync.WaitGroup cannot be used, because requests
 // may begin during wait.
 type inFlight struct {
-	mu   sync.Mutex // guards what follows
-	n    int
-	idle chan struct{} // closed when n reaches 0; nil unless wait is running
+	changed *sync.Cond // its lock guards n
+	n       int
 }
 
 func (f *inFlight) add(n int) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.changed.L.Lock()
+	defer f.changed.L.Unlock()
 	f.n += n
-	if f.n == 0 && f.idle != nil {
-		close(f.idle)
-		f.idle = nil
-	}
+	f.changed.Broadcast()
 }
 
 func (f *inFlight) count() int {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.changed.L.Lock()
+	defer f.changed.L.Unlock()
 	return f.n
 }
 
-// wait returns when no request is running. It must not be called concurrently.
+// wait returns when no request is running.
 func (f *inFlight) wait() {
-	f.mu.Lock()
-	if f.n == 0 {
-		f.mu.Unlock()
-		return
+	f.changed.L.Lock()
+	defer f.changed.L.Unlock()
+	for f.n > 0 {
+		f.changed.Wait()
 	}
-	idle := make(chan struct{})
-	f.idle = idle
-	f.mu.Unlock()
-	<-idle
 }
