@@ -86,23 +86,20 @@ func (a *api) firing(ctx context.Context) (list []alertLine, sources []source, a
 	return list, append(sources, hook), hook.OK
 }
 
-// alertFilter selects alerts; an empty list selects all.
-type alertFilter struct{ severities, types, names, clusters []string }
-
-func (q *question) alertFilter() alertFilter {
-	return alertFilter{severities: q.words("severity"), types: q.words("type"), names: q.words("name"), clusters: q.clusters()}
-}
-
-func (f *alertFilter) wants(l *alertLine) bool {
-	in := func(list []string, v string) bool { return len(list) == 0 || slices.Contains(list, v) }
-	return in(f.severities, l.Level) && in(f.types, l.Type) && in(f.names, l.Name) && in(f.clusters, l.Cluster)
+// alertFilter parses the parameters that select alerts.
+func (q *question) alertFilter() (clusters []string, wants func(*alertLine) bool) {
+	severities, types, names, clusters := q.words("severity"), q.words("type"), q.words("name"), q.clusters()
+	return clusters, func(l *alertLine) bool {
+		return selects(severities, l.Level) && selects(types, l.Type) && selects(names, l.Name) && selects(clusters, l.Cluster)
+	}
 }
 
 // alertsNow lists the firing alerts, of all clusters unless some are named.
 func (a *api) alertsNow(q *question) (any, error) {
-	filter, state := q.alertFilter(), q.word("state", "all", "active", "suppressed")
+	_, wants := q.alertFilter()
+	state := q.word("state", "all", "active", "suppressed")
 	list, sources, _ := a.firing(q.Context())
-	list = slices.DeleteFunc(list, func(l alertLine) bool { return !filter.wants(&l) || state != "all" && l.State != state })
+	list = slices.DeleteFunc(list, func(l alertLine) bool { return !wants(&l) || state != "all" && l.State != state })
 	slices.SortStableFunc(list, func(x, y alertLine) int {
 		return cmp.Or(cmp.Compare(rank(x.Level), rank(y.Level)), y.StartsAt.Compare(x.StartsAt), strings.Compare(x.Fingerprint, y.Fingerprint))
 	})
@@ -124,7 +121,8 @@ func rank(severity string) int {
 // alertHistory lists the last changes of alerts that Alertmanager has sent here,
 // newest first.
 func (a *api) alertHistory(q *question) (any, error) {
-	filter, since, until := q.alertFilter(), q.time("since"), q.time("until")
+	clusters, wants := q.alertFilter()
+	since, until := q.time("since"), q.time("until")
 	most := q.number("limit", 100, 1000)
 	if err := q.check(); err != nil {
 		return nil, err
@@ -136,7 +134,7 @@ func (a *api) alertHistory(q *question) (any, error) {
 			at = c.EndsAt
 		}
 		line := alertOf(&c, "webhook")
-		if len(list) < most && filter.wants(&line) && !at.Before(since) && (until.IsZero() || at.Before(until)) {
+		if len(list) < most && wants(&line) && !at.Before(since) && (until.IsZero() || at.Before(until)) {
 			list = append(list, line)
 		}
 		return len(list) == most
@@ -147,7 +145,7 @@ func (a *api) alertHistory(q *question) (any, error) {
 		take(c)
 	}
 	if len(list) < most {
-		old := store.RecordFilter{Kind: store.AlertKind, Since: since, Before: first, Clusters: filter.clusters}
+		old := store.RecordFilter{Kind: store.AlertKind, Since: since, Before: first, Clusters: clusters}
 		if err := moreRecords(q, old, !since.IsZero() || !until.IsZero(), len(list), take); err != nil {
 			return nil, err
 		}
@@ -181,9 +179,7 @@ func (a *api) silences(q *question) (any, error) {
 	}
 	all, err := a.Alertmanager.Silences()
 	if err != nil {
-		p := refuse(http.StatusBadGateway, "", "Alertmanager does not respond")
-		p.answer.Err = err
-		return nil, p
+		return nil, refuse(http.StatusBadGateway, "", "Alertmanager does not respond").because(err)
 	}
 	list := []silence{}
 	for _, s := range all {
@@ -195,8 +191,7 @@ func (a *api) silences(q *question) (any, error) {
 			StartsAt: timeOf(s.StartsAt), EndsAt: timeOf(s.EndsAt),
 		}
 		for _, m := range s.Matchers {
-			operator := map[[2]bool]string{{true, false}: "=", {true, true}: "=~", {false, false}: "!=", {false, true}: "!~"}[[2]bool{m.IsEqual == nil || *m.IsEqual, m.IsRegex}]
-			line.Matchers = append(line.Matchers, m.Name+operator+strconv.Quote(m.Value))
+			line.Matchers = append(line.Matchers, m.Name+m.Operator()+strconv.Quote(m.Value))
 		}
 		list = append(list, line)
 	}

@@ -1,13 +1,14 @@
 package api
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"hash/maphash"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -37,10 +38,7 @@ func (a *api) ask(f func(*question) (any, error)) http.Handler {
 		defer cancel()
 		q := a.question(r.WithContext(ctx))
 		v, err := f(q)
-		if wrong := q.check(); wrong != nil {
-			err = wrong
-		}
-		if err != nil {
+		if err := cmp.Or(q.check(), err); err != nil {
 			return err
 		}
 		e, err := encode(v)
@@ -63,8 +61,8 @@ func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.
 // encoded is a response body with its headers.
 type encoded struct {
 	text
-	tag, length string
-	until       time.Time // it may be reused
+	tag   string
+	until time.Time // it may be reused
 }
 
 var tagSeed = maphash.MakeSeed()
@@ -78,11 +76,8 @@ func encode(v any) (*encoded, error) {
 		}
 		t = text{kind: "application/json", body: append(body, '\n')}
 	}
-	e := &encoded{text: t}
 	// A weak tag, because the same response may be sent compressed.
-	e.tag = fmt.Sprintf(`W/"%016x"`, maphash.Bytes(tagSeed, e.body))
-	e.length = strconv.Itoa(len(e.body))
-	return e, nil
+	return &encoded{text: t, tag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(tagSeed, t.body))}, nil
 }
 
 // compressFrom is the minimum size of a response that is compressed, in bytes.
@@ -101,20 +96,15 @@ func (e *encoded) write(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set("Content-Type", e.kind)
 	if len(e.body) >= compressFrom { // for HEAD too, which has the Content-Length of GET
-		if body, err := httpserver.ReadBody(r, bytes.NewReader(e.body)); err == nil { // reading from memory cannot fail
-			body.Send(w)
-		}
+		_ = httpserver.Send(w, r, e.body) // compressing in memory cannot fail
 		return
 	}
-	h.Set("Content-Length", e.length)
+	h.Set("Content-Length", strconv.Itoa(len(e.body)))
 	_, _ = w.Write(e.body)
 }
 
 // matches reports whether a list of tags contains this one.
 func matches(list, tag string) bool {
-	if list == "" {
-		return false
-	}
 	for t := range strings.SplitSeq(list, ",") {
 		if t = strings.TrimSpace(t); t == "*" || strings.TrimPrefix(t, "W/") == strings.TrimPrefix(tag, "W/") {
 			return true
@@ -191,10 +181,26 @@ func known[T any](g *gaps, field string, o cluster.Opt[T], reason string) *T {
 	return &o.V
 }
 
+// first returns the first element of a list, if it has one.
+func first[T any](list []T) cluster.Opt[T] {
+	if len(list) == 0 {
+		return cluster.Opt[T]{}
+	}
+	return cluster.Known(list[0])
+}
+
+// find returns the first element of a list that matches.
+func find[T any](list []T, match func(T) bool) (found T, ok bool) {
+	if i := slices.IndexFunc(list, match); i >= 0 {
+		return list[i], true
+	}
+	return found, false
+}
+
 // finite is like known, for numbers that may be infinite, which JSON cannot express.
-func finite(g *gaps, field string, o cluster.Opt[float64], reason, infinite string) *float64 {
+func finite(g *gaps, field string, o cluster.Opt[float64], reason string) *float64 {
 	if o.OK && (math.IsInf(o.V, 0) || math.IsNaN(o.V)) {
-		g.add(field, infinite)
+		g.add(field, "there is no limit")
 		return nil
 	}
 	return known(g, field, o, reason)

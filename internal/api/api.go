@@ -7,6 +7,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -94,12 +95,8 @@ type api struct {
 func New(o Options) http.Handler { return newAPI(o).handler() }
 
 func newAPI(o Options) *api {
-	if o.Settings.Timeout <= 0 {
-		o.Settings.Timeout = defaultTimeout
-	}
-	if o.Settings.MaxConcurrent <= 0 {
-		o.Settings.MaxConcurrent = defaultConcurrent
-	}
+	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
+	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultConcurrent)
 	return &api{Options: o, began: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings), streams: newPlaces(o.Settings.MaxConcurrent), scopes: &scopes{}}
 }
 
@@ -175,6 +172,8 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/operations/{id}", needs: toRead, handler: ask(a.oneOperation)},
 		{pattern: "POST /api/v1/operations/{id}/start", needs: toChange, handler: do(a.startOperation)},
 		{pattern: "DELETE /api/v1/operations/{id}", needs: toChange, handler: do(a.cancelOperation)},
+		{pattern: "GET /api/v1/remedies", needs: toRead, handler: ask(about(a.remedies)), each: true},
+		{pattern: "POST /api/v1/remedies/{policy}", needs: toChange, handler: do(a.approveRemedy), each: true},
 		{pattern: "GET /api/v1/version", needs: toRead, handler: ask(a.version)},
 		{pattern: "GET /api/v1/audit", needs: toAudit, handler: ask(a.auditLog)},
 		{pattern: "GET /api/v1/config", handler: ask(a.configuration)},
@@ -185,25 +184,13 @@ func (a *api) routes() []route {
 		{pattern: "GET /-/ready", needs: nothing, handler: http.HandlerFunc(a.ready)},
 		{pattern: "POST /-/reload", needs: toReload, handler: httpserver.Handler(a.Logger, a.reload)},
 	}
-	for _, r := range page.Routes(a.pages()) {
-		table = append(table, route{pattern: r.Pattern, needs: toRead, handler: r.Handler, page: true})
-	}
-	table = slices.Concat(table, a.exports(), a.remedyRoutes())
-	if a.Dashboards {
-		table = append(table, route{pattern: "GET /dashboards/{file}", needs: toRead, handler: http.HandlerFunc(a.dashboard), page: true})
-	}
-	if a.Login != nil {
-		table = append(table, route{pattern: "GET " + httpserver.LoginPath, needs: nothing, handler: httpserver.Handler(a.Logger, a.Login.Begin), page: true},
-			route{pattern: "GET " + httpserver.CallbackPath, needs: nothing, handler: httpserver.Handler(a.Logger, a.Login.Callback), page: true},
-			route{pattern: "POST " + httpserver.LogoutPath, needs: nothing, handler: httpserver.Handler(a.Logger, a.Login.End), page: true})
-	}
 	for _, r := range table {
 		if r.each {
 			r.pattern = strings.Replace(r.pattern, root, root+"/clusters/{cluster}", 1)
 			table = append(table, r)
 		}
 	}
-	return table
+	return slices.Concat(table, a.pages(), a.exports())
 }
 
 // exports returns the routes for Prometheus. If they are disabled, they say so, which

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"log/slog"
-	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -65,11 +64,7 @@ type changeKey struct{}
 // changeOf returns a new audit record for a request.
 func changeOf(r *http.Request, action string) *store.Change {
 	caller := httpserver.CallerOf(r.Context())
-	from, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil {
-		from = r.RemoteAddr
-	}
-	c := &store.Change{Time: time.Now().UTC(), Action: action, From: from}
+	c := &store.Change{Time: time.Now().UTC(), Action: action, From: httpserver.HostOf(r.RemoteAddr)}
 	if caller.Known {
 		c.User, c.Way = caller.Name, string(caller.Method)
 	}

@@ -134,10 +134,8 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 
 // runOf returns the current state of a run.
 func (a *api) runOf(id string, or jobs.Run) jobs.Run {
-	for _, run := range a.Benchmarks.Runs() {
-		if run.ID == id {
-			return run
-		}
+	if run, ok := find(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.ID == id }); ok {
+		return run
 	}
 	return or
 }

@@ -51,13 +51,10 @@ func (q *question) eventFilter() (store.EventFilter, func(*store.Event) bool) {
 	}
 	severities := q.words("severity", string(store.Info), string(store.Warning), string(store.Critical))
 	f.Clusters = q.clusters()
-	if after := q.text("after"); after != "" {
-		f.After = q.eventID("after", after)
-	}
+	f.After = q.eventID("after", q.text("after"))
 	text := strings.ToLower(q.text("q"))
 	return f, func(e *store.Event) bool {
-		return (len(severities) == 0 || slices.Contains(severities, string(e.Severity))) &&
-			(text == "" || strings.Contains(strings.ToLower(e.Message), text))
+		return selects(severities, string(e.Severity)) && (text == "" || strings.Contains(strings.ToLower(e.Message), text))
 	}
 }
 
@@ -69,9 +66,10 @@ func eventTypes() []string {
 	return names
 }
 
+// eventID parses the value of a parameter or header; 0 if it is empty.
 func (q *question) eventID(name, id string) uint64 {
 	n, err := strconv.ParseUint(id, 10, 64)
-	if err != nil {
+	if err != nil && id != "" {
 		q.wrong(name, "is not the ID of an event")
 	}
 	return n
@@ -82,9 +80,7 @@ func (q *question) eventID(name, id string) uint64 {
 func (a *api) events(q *question) (any, error) {
 	filter, wants := q.eventFilter()
 	filter.Since, filter.Until = q.time("since"), q.time("until")
-	if before := q.text("before"); before != "" {
-		filter.Before = q.eventID("before", before)
-	}
+	filter.Before = q.eventID("before", q.text("before"))
 	most, format := q.number("limit", 100, 1000), q.word("format", "json", "csv")
 	if err := q.check(); err != nil {
 		return nil, err

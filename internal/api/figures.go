@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -18,6 +19,8 @@ type subject struct {
 	digest cluster.Digest // zero if it is outdated
 	usage  fleet.Usage
 	disk   cluster.Disk
+	quota  cluster.Opt[float64] // bytes
+	rtt    cluster.Opt[float64] // milliseconds
 }
 
 // figure is a value of each member and, combined, of the cluster.
@@ -60,19 +63,15 @@ var figures = []figure{
 	{"write_latency_p99", math.Max, noWrites, latency(observe.OpWrite, 0.99)},
 	{"db_size", math.Max, noStatus, func(s *subject) cluster.Opt[float64] { return asFloat(s.status.DBSize) }},
 	{"db_size_in_use", math.Max, noStatus, func(s *subject) cluster.Opt[float64] { return asFloat(s.status.DBInUse) }},
-	{"db_quota", math.Min, noQuota, func(s *subject) cluster.Opt[float64] {
-		q, ok := s.view.Quotas[s.ID]
-		return cluster.Opt[float64]{V: q.Bytes, OK: ok}
-	}},
+	{"db_quota", math.Min, noQuota, func(s *subject) cluster.Opt[float64] { return s.quota }},
 	{"db_growth_rate_bytes_per_hour", math.Max, tooShort, func(s *subject) cluster.Opt[float64] {
 		g, ok := s.view.Growth[s.ID]
 		return cluster.Opt[float64]{V: g.Size * time.Hour.Seconds(), OK: ok}
 	}},
 	{"disk_usage", math.Max, noStatus, func(s *subject) cluster.Opt[float64] { return asFloat(s.status.DBSize) }},
 	{"disk_available_percent", math.Min, noQuota, func(s *subject) cluster.Opt[float64] {
-		q, ok := s.view.Quotas[s.ID]
 		size := s.status.DBSize
-		return cluster.Opt[float64]{V: 100 * max(1-float64(size.V)/q.Bytes, 0), OK: ok && size.OK && q.Bytes > 0}
+		return cluster.Opt[float64]{V: 100 * max(1-float64(size.V)/s.quota.V, 0), OK: size.OK && s.quota.V > 0}
 	}},
 	{"proposal_committed", math.Max, ownMetrics, reported("proposals_committed")},
 	{"proposal_applied", math.Max, ownMetrics, reported("proposals_applied")},
@@ -142,7 +141,7 @@ func (a *api) current(_ *question, view *fleet.View) (any, error) {
 			if s.Up.OK && !s.Up.V { // what is left is from before
 				value, why = cluster.Opt[float64]{}, "the member does not respond"
 			}
-			line[f.name] = finite(&g, f.name, value, why, "there is no limit")
+			line[f.name] = finite(&g, f.name, value, why)
 			switch before := totals[f.name]; {
 			case value.OK && before.OK:
 				totals[f.name] = cluster.Known(f.whole(before.V, value.V))
@@ -157,12 +156,8 @@ func (a *api) current(_ *question, view *fleet.View) (any, error) {
 	}
 	for _, f := range figures {
 		total := totals[f.name]
-		if why := missing[f.name]; why != "" {
-			unavailable.add(f.name, why)
-			answer[f.name] = nil
-			continue
-		}
-		answer[f.name] = finite(&unavailable, f.name, total, f.why, "there is no limit")
+		total.OK = total.OK && missing[f.name] == ""
+		answer[f.name] = finite(&unavailable, f.name, total, cmp.Or(missing[f.name], f.why))
 	}
 	answer["members"], answer["unavailable"] = members, unavailable
 	return answer, nil
@@ -171,7 +166,10 @@ func (a *api) current(_ *question, view *fleet.View) (any, error) {
 func subjectOf(view *fleet.View, m *cluster.Member) *subject {
 	s := &subject{Member: m, view: view, usage: view.Usage[m.ID], disk: view.Disks[m.ID]}
 	if m.Status != nil {
-		s.status = *m.Status
+		s.status, s.rtt = *m.Status, cluster.Known(float64(m.Status.Took.Microseconds())/1000)
+	}
+	if q, ok := view.Quotas[m.ID]; ok {
+		s.quota = cluster.Known(q.Bytes)
 	}
 	for i := range view.Digests {
 		if view.Digests[i].Member == m.Label {
@@ -227,12 +225,8 @@ func (a *api) latencies(_ *question, view *fleet.View) (any, error) {
 	network := map[string]*float64{}
 	unavailable := gaps{}
 	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
-		var rtt cluster.Opt[float64]
-		if m.Status != nil {
-			rtt = cluster.Known(milliseconds(m.Status.Took))
-		}
-		network[m.Label] = known(&unavailable, "network_latency."+m.Label, rtt, "the member does not respond")
+		s := subjectOf(view, &view.Verdict.Members[i])
+		network[s.Label] = known(&unavailable, "network_latency."+s.Label, s.rtt, "the member does not respond")
 	}
 	return struct {
 		Cluster      string              `json:"cluster"`

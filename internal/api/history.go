@@ -102,7 +102,7 @@ func (a *api) history(q *question) (any, error) {
 	}
 	for i := range curves {
 		c := &curves[i]
-		if len(wanted) > 0 && !slices.Contains(wanted, c.name) {
+		if !selects(wanted, c.name) {
 			continue
 		}
 		for _, s := range c.series(&past, span.Aggregate, labels) {
@@ -133,18 +133,14 @@ func (h *historyAnswer) csv() (text, error) {
 
 // table encodes rows as CSV. Numbers stay numbers, and text stays text.
 func table(rows [][]string) (text, error) {
-	var buf bytes.Buffer
-	w := csv.NewWriter(&buf)
 	for _, row := range rows {
 		for i, cell := range row {
 			if _, err := strconv.ParseFloat(cell, 64); err != nil {
 				row[i] = store.Cell(cell)
 			}
 		}
-		if err := w.Write(row); err != nil {
-			return text{}, err
-		}
 	}
-	w.Flush()
-	return text{kind: "text/csv; charset=utf-8", body: buf.Bytes()}, w.Error()
+	var buf bytes.Buffer
+	err := csv.NewWriter(&buf).WriteAll(rows)
+	return text{kind: "text/csv; charset=utf-8", body: buf.Bytes()}, err
 }

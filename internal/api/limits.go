@@ -1,6 +1,7 @@
 package api
 
 import (
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -167,11 +168,7 @@ func (l *limits) wait(client string) time.Duration {
 // forget drops idle clients, whose burst is available in full again, or all clients if
 // none is idle. The caller holds mu.
 func (l *limits) forget() {
-	for client, limiter := range l.clients {
-		if limiter.Tokens() >= float64(l.settings.Burst) {
-			delete(l.clients, client)
-		}
-	}
+	maps.DeleteFunc(l.clients, func(_ string, c *rate.Limiter) bool { return c.Tokens() >= float64(l.settings.Burst) })
 	if len(l.clients) >= maxClients {
 		clear(l.clients)
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -74,12 +75,8 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	state, listed := view.Health.Members[m.Label], cluster.Listed(v.List, m.ID)
 	a := member{
 		ID: m.ID.String(), Name: m.Label, PeerURLs: orNone(listed.PeerURLs), ClientURLs: orNone(listed.ClientURLs), State: cmp.Or(state, cluster.HealthUnknown), IsHealthy: state == cluster.Healthy,
-		IsLearner: m.Learner, IsStarted: m.Started, Alarms: []string{}, Errors: []endpointError{}, Unavailable: gaps{},
-	}
-	for _, f := range v.Failed {
-		if f.Member == m.Label {
-			a.Errors = append(a.Errors, endpointError{f.Endpoint, f.Member, f.Failure.Reason, f.Failure.Reason.Help()})
-		}
+		IsLearner: m.Learner, IsStarted: m.Started, Alarms: alarmsOf(m), Unavailable: gaps{},
+		Errors: slices.DeleteFunc(errorsOf(v), func(e endpointError) bool { return e.Member != m.Label }),
 	}
 	g, silent := &a.Unavailable, whySilent(m, a.Errors)
 	a.Reachable = known(g, "reachable", m.Up, "no known endpoint belongs to this member")
@@ -87,23 +84,22 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.Confirmed = known(g, "confirmed", m.Confirmed, "the member does not vote, or its linearizable read was inconclusive")
 	a.PartitionSuspected = known(g, "partition_suspected", m.Partition, "only known for voting members that respond")
 	a.Lag = known(g, "raft_lag_entries", m.Lag, silent)
-	a.statusOf(g, m.Status, silent)
-	var quota cluster.Opt[float64]
-	if reported, ok := view.Quotas[m.ID]; ok {
-		quota = cluster.Known(reported.Bytes)
-	}
-	a.Quota = finite(g, "quota_bytes", quota, "neither the member nor the configuration has a quota", "there is no limit")
-	for kind, raised := range m.Alarms {
-		if raised {
-			a.Alarms = append(a.Alarms, kind)
-		}
-	}
-	slices.Sort(a.Alarms)
-	a.CertExpires = certificateOf(view, a.ClientURLs)
-	if a.CertExpires == nil {
-		g.add("cert_expires_at", "the member presented no certificate")
-	}
+	s := subjectOf(view, m)
+	st := &s.status
+	a.RTT = known(g, "rtt_ms", s.rtt, silent)
+	a.Version = known(g, "version", cluster.Opt[string]{V: st.Version, OK: st.Version != ""}, silent)
+	a.RaftTerm = known(g, "raft_term", cluster.Opt[uint64]{V: st.Term, OK: m.Status != nil}, silent)
+	a.DBSize, a.DBSizeInUse = known(g, "db_size", st.DBSize, silent), known(g, "db_size_in_use", st.DBInUse, silent)
+	a.RaftIndex, a.RaftApplied = known(g, "raft_index", st.RaftIndex, silent), known(g, "raft_applied_index", st.Applied, silent)
+	a.Revision = known(g, "revision", st.Revision, silent)
+	a.Quota = finite(g, "quota_bytes", s.quota, "neither the member nor the configuration has a quota")
+	a.CertExpires = known(g, "cert_expires_at", certificateOf(view, a.ClientURLs), "the member presented no certificate")
 	return a
+}
+
+// alarmsOf returns the active alarms of a member, sorted.
+func alarmsOf(m *cluster.Member) []string {
+	return orNone(slices.DeleteFunc(slices.Sorted(maps.Keys(m.Alarms)), func(kind string) bool { return !m.Alarms[kind] }))
 }
 
 // whySilent says why a member's own data is unknown.
@@ -119,27 +115,8 @@ func whySilent(m *cluster.Member, failed []endpointError) string {
 	return "the member does not report it"
 }
 
-// statusOf adds what the member reports about itself.
-func (a *member) statusOf(g *gaps, reported *cluster.Status, silent string) {
-	var st cluster.Status
-	var rtt cluster.Opt[float64]
-	var version cluster.Opt[string]
-	var term cluster.Opt[uint64]
-	if reported != nil {
-		st = *reported
-		rtt, term = cluster.Known(milliseconds(st.Took)), cluster.Known(st.Term)
-		version = cluster.Opt[string]{V: st.Version, OK: st.Version != ""}
-	}
-	a.RTT, a.Version, a.RaftTerm = known(g, "rtt_ms", rtt, silent), known(g, "version", version, silent), known(g, "raft_term", term, silent)
-	a.DBSize, a.DBSizeInUse = known(g, "db_size", st.DBSize, silent), known(g, "db_size_in_use", st.DBInUse, silent)
-	a.RaftIndex, a.RaftApplied = known(g, "raft_index", st.RaftIndex, silent), known(g, "raft_applied_index", st.Applied, silent)
-	a.Revision = known(g, "revision", st.Revision, silent)
-}
-
-func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
-
 // certificateOf returns when the certificate of a member expires.
-func certificateOf(view *fleet.View, urls []string) *time.Time {
+func certificateOf(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 	var first time.Time
 	for _, c := range view.Certificates {
 		ours := slices.ContainsFunc(urls, func(u string) bool { return cluster.SameEndpoint(u, c.Endpoint) })
@@ -147,7 +124,7 @@ func certificateOf(view *fleet.View, urls []string) *time.Time {
 			first = c.NotAfter
 		}
 	}
-	return moment(first)
+	return cluster.Opt[time.Time]{V: timeOf(first), OK: !first.IsZero()}
 }
 
 // leaderChange is one change of leader.
@@ -190,15 +167,15 @@ func (a *api) leader(q *question) (any, error) {
 	answer.LeaderID, answer.LeaderName = leaderOf(g, v)
 	answer.HasLeader = known(g, "has_leader", v.HasLeader, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
 	answer.RaftTerm = known(g, "raft_term", v.Term, "no member has a confirmed term")
-	answer.Endpoint = known(g, "endpoint", endpointOf(v, v.Leader.Leader), "there is no confirmed leader, or it advertises no client URL")
+	endpoint := first(cluster.Listed(v.List, v.Leader.Leader).ClientURLs)
+	endpoint.OK = endpoint.OK && v.Leader.Leader != 0
+	answer.Endpoint = known(g, "endpoint", endpoint, "there is no confirmed leader, or it advertises no client URL")
 	since := view.Track.LeaderSince
 	if n := len(changes); !since.OK && n > 0 && v.Leader.Term > 0 && changes[n-1].To.Term == v.Leader.Term {
 		since = cluster.Known(changes[n-1].At)
 	}
+	since.V = timeOf(since.V)
 	answer.LeaderSince = known(g, "leader_since", since, "no leader change has been observed yet")
-	if answer.LeaderSince != nil {
-		answer.LeaderSince = moment(*answer.LeaderSince)
-	}
 	names, _ := a.Fleet.Labels(v.Cluster)
 	slices.Reverse(changes)
 	if len(changes) > 0 {
@@ -213,11 +190,4 @@ func (a *api) leader(q *question) (any, error) {
 		})
 	}
 	return answer, nil
-}
-
-func endpointOf(v *cluster.Verdict, id cluster.ID) cluster.Opt[string] {
-	if urls := cluster.Listed(v.List, id).ClientURLs; id != 0 && len(urls) > 0 {
-		return cluster.Known(urls[0])
-	}
-	return cluster.Opt[string]{}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -75,12 +74,7 @@ func (a *api) operated(r *http.Request, name string, membership bool) (config.Cl
 
 // configOf returns the configuration of a cluster; ok is false if there is none.
 func (a *api) configOf(name string) (c config.Cluster, ok bool) {
-	all := a.Fleet.Configs()
-	i := slices.IndexFunc(all, func(c config.Cluster) bool { return c.Name == name })
-	if i < 0 {
-		return c, false
-	}
-	return all[i], true
+	return find(a.Fleet.Configs(), func(c config.Cluster) bool { return c.Name == name })
 }
 
 func callerName(r *http.Request) string { return cmp.Or(httpserver.CallerOf(r.Context()).Name, "api") }
@@ -101,13 +95,8 @@ func (a *api) created(w http.ResponseWriter, v any, path string, code int) error
 var errNoOperation = refuse(http.StatusNotFound, "", "there is no such operation, or it was deleted")
 
 // jobOf returns an operation that the caller may see.
-func (a *api) jobOf(id string) (ops.Job, error) {
-	list := a.Operations.List()
-	i := slices.IndexFunc(list, func(j ops.Job) bool { return j.ID == id })
-	if i < 0 {
-		return ops.Job{}, errNoOperation
-	}
-	return list[i], nil
+func (a *api) jobOf(id string) (job ops.Job, ok bool) {
+	return find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
 }
 
 // shown returns an operation for the caller of r. Names of keys are only for callers who
@@ -131,18 +120,18 @@ func (a *api) operations(q *question) (any, error) {
 }
 
 func (a *api) oneOperation(q *question) (any, error) {
-	job, err := a.jobOf(q.PathValue("id"))
-	if err != nil {
-		return nil, err
+	job, ok := a.jobOf(q.PathValue("id"))
+	if !ok {
+		return nil, errNoOperation
 	}
 	return a.shown(q.Request, job), nil
 }
 
 // startOperation runs a plan.
 func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
-	job, err := a.jobOf(r.PathValue("id"))
-	if err != nil {
-		return err
+	job, ok := a.jobOf(r.PathValue("id"))
+	if !ok {
+		return errNoOperation
 	}
 	c, err := a.operated(r, job.Cluster, job.Plan.Membership())
 	if err != nil {
@@ -159,9 +148,9 @@ func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *api) cancelOperation(w http.ResponseWriter, r *http.Request) error {
-	job, err := a.jobOf(r.PathValue("id"))
-	if err != nil {
-		return err
+	job, ok := a.jobOf(r.PathValue("id"))
+	if !ok {
+		return errNoOperation
 	}
 	if _, err := a.operated(r, job.Cluster, false); err != nil {
 		return err

@@ -8,17 +8,33 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/api/page"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// pages returns the options of the status page.
-func (a *api) pages() page.Options {
-	return page.Options{
+// pages returns the routes for browsers: the status page, dashboards and the login.
+func (a *api) pages() (table []route) {
+	add := func(pattern string, needs need, h http.Handler) {
+		table = append(table, route{pattern: pattern, needs: needs, handler: h, page: true})
+	}
+	o := page.Options{
 		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager, Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.proposals,
 		MayChange: func(r *http.Request, cluster string) bool { return a.mayChangeCluster(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).all },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
 	}
+	for _, r := range page.Routes(o) {
+		add(r.Pattern, toRead, r.Handler)
+	}
+	if a.Dashboards {
+		add("GET /dashboards/{file}", toRead, http.HandlerFunc(a.dashboard))
+	}
+	if a.Login != nil {
+		add("GET "+httpserver.LoginPath, nothing, httpserver.Handler(a.Logger, a.Login.Begin))
+		add("GET "+httpserver.CallbackPath, nothing, httpserver.Handler(a.Logger, a.Login.Callback))
+		add("POST "+httpserver.LogoutPath, nothing, httpserver.Handler(a.Logger, a.Login.End))
+	}
+	return table
 }
 
 // benchmarksOf returns the runs of a cluster for its page, newest first.

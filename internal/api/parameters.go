@@ -19,17 +19,15 @@ type parameters struct {
 	log *slog.Logger
 
 	mu     sync.Mutex // guards what follows
-	logged map[string]bool
+	logged []string
 }
 
 // supporting serves next, which supports the named parameters.
 func (p *parameters) supporting(next http.Handler, names ...string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.RawQuery != "" {
-			for name := range r.URL.Query() {
-				if !slices.Contains(names, name) {
-					p.ignored(r.URL.Path, name)
-				}
+		for name := range r.URL.Query() {
+			if !slices.Contains(names, name) {
+				p.ignored(r.URL.Path, name)
 			}
 		}
 		next.ServeHTTP(w, r)
@@ -40,12 +38,9 @@ func (p *parameters) ignored(path, name string) {
 	name = name[:min(len(name), maxParameterName)]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.logged[name] || len(p.logged) >= maxParameters {
+	if slices.Contains(p.logged, name) || len(p.logged) >= maxParameters {
 		return
 	}
-	if p.logged == nil {
-		p.logged = map[string]bool{}
-	}
-	p.logged[name] = true
+	p.logged = append(p.logged, name)
 	p.log.Warn("unknown scrape parameter ignored", "path", path, "parameter", name)
 }

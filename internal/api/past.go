@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -86,34 +87,26 @@ func (a *api) newest(q *question, span store.Span, points []store.Point) (past s
 // unavailable is the error for an archive that fails. The cause is only logged, because
 // it names hosts.
 func unavailable(err error) error {
-	p := refuse(http.StatusBadGateway, "storage_unavailable", "the storage does not respond, and the requested data is no longer in memory")
-	p.answer.Err = err
-	return p
+	return refuse(http.StatusBadGateway, "storage_unavailable", "the storage does not respond, and the requested data is no longer in memory").because(err)
 }
 
 // series returns the history of a curve, one series for each member with values. Removed
 // members keep their last name.
 func (c *curve) series(past *store.Past, aggregate store.Aggregate, labels map[cluster.ID]string) []series {
-	byMember := map[cluster.ID]*series{}
+	byMember := map[cluster.ID][][2]float64{}
 	for i := range past.Rows {
 		r := &past.Rows[i]
-		v, ok := aggregate.Of(c.figure, &r.Sums[c.figure])
-		if !ok || (r.Member != 0) != c.member {
-			continue
+		if v, ok := aggregate.Of(c.figure, &r.Sums[c.figure]); ok && (r.Member != 0) == c.member {
+			byMember[r.Member] = append(byMember[r.Member], [2]float64{float64(r.At.UnixMilli()) / 1000, v / store.Figures[c.figure].Scale})
 		}
-		s := byMember[r.Member]
-		if s == nil {
-			s = &series{Metric: c.name, Labels: map[string]string{}}
-			if c.member {
-				s.Labels["member"] = cmp.Or(labels[r.Member], past.Labels[r.Member], r.Member.String())
-			}
-			byMember[r.Member] = s
-		}
-		s.Points = append(s.Points, [2]float64{float64(r.At.UnixMilli()) / 1000, v / store.Figures[c.figure].Scale})
 	}
-	list := make([]series, 0, len(byMember))
-	for _, s := range byMember {
-		list = append(list, *s)
+	var list []series
+	for id, points := range byMember {
+		s := series{Metric: c.name, Labels: map[string]string{}, Points: points}
+		if c.member {
+			s.Labels["member"] = cmp.Or(labels[id], past.Labels[id], id.String())
+		}
+		list = append(list, s)
 	}
 	slices.SortFunc(list, func(a, b series) int { return strings.Compare(a.Labels["member"], b.Labels["member"]) })
 	return list
@@ -139,10 +132,7 @@ func moreRecords[T any](q *question, f store.RecordFilter, must bool, inMemory i
 			q.api.Logger.DebugContext(q.Context(), "storage", "err", err)
 			return nil
 		}
-		if slices.ContainsFunc(store.ValuesOf[T](records), take) {
-			return nil
-		}
-		if len(records) < f.Limit {
+		if slices.ContainsFunc(store.ValuesOf[T](records), take) || len(records) < f.Limit {
 			return nil
 		}
 		switch last := &records[len(records)-1]; {
@@ -173,16 +163,9 @@ func (s someArchive) Past(ctx context.Context, span store.Span) (store.Past, err
 
 // Records implements store.Archive.
 func (s someArchive) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
-	names := make([]string, 0, len(s.visible))
-	for name := range s.visible {
-		if len(f.Clusters) == 0 || slices.Contains(f.Clusters, name) {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
+	f.Clusters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.visible)), func(name string) bool { return !selects(f.Clusters, name) })
+	if len(f.Clusters) == 0 { // which would select all
 		return nil, nil
 	}
-	slices.Sort(names)
-	f.Clusters = names
 	return s.all.Records(ctx, f)
 }

@@ -39,6 +39,12 @@ func (p *problem) after(d time.Duration) *problem {
 	return p
 }
 
+// because adds the cause, which is only logged.
+func (p *problem) because(err error) *problem {
+	p.answer.Err = err
+	return p
+}
+
 // codes has the default code for each status.
 var codes = map[int]string{
 	http.StatusBadRequest:            "invalid_request",

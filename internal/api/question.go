@@ -37,12 +37,7 @@ type question struct {
 }
 
 func (a *api) question(r *http.Request) *question {
-	q := &question{Request: r, api: a}
-	if r.URL.RawQuery != "" {
-		q.params = r.URL.Query()
-		q.read = map[string]bool{}
-	}
-	return q
+	return &question{Request: r, api: a, params: r.URL.Query(), read: map[string]bool{}}
 }
 
 func (q *question) wrong(name, format string, args ...any) {
@@ -70,44 +65,30 @@ func cut(s string) string { return strings.ToValidUTF8(s[:min(len(s), 64)], "\uF
 
 // text returns a parameter that may be given once; "" if it is missing.
 func (q *question) text(name string) string {
-	if q.params == nil {
-		return ""
-	}
 	q.read[name] = true
-	v := q.params[name]
-	if len(v) > 1 {
-		q.wrong(name, "is given %d times", len(v))
+	if n := len(q.params[name]); n > 1 {
+		q.wrong(name, "is given %d times", n)
 	}
-	if len(v) == 0 {
-		return ""
-	}
-	return v[0]
+	return q.params.Get(name)
 }
 
 // words returns the values of a parameter that may be repeated, or be a comma-separated
 // list. If allowed is not empty, other values are errors.
 func (q *question) words(name string, allowed ...string) []string {
-	if q.params == nil {
-		return nil
-	}
 	q.read[name] = true
-	var list []string
-	for _, v := range q.params[name] {
-		for word := range strings.SplitSeq(v, ",") {
-			if word != "" {
-				list = append(list, word)
-			}
-		}
-	}
+	list := strings.FieldsFunc(strings.Join(q.params[name], ","), func(r rune) bool { return r == ',' })
 	if len(list) > 100 {
 		q.wrong(name, "has more than 100 values")
 		return nil
 	}
-	if len(allowed) > 0 && slices.ContainsFunc(list, func(w string) bool { return !slices.Contains(allowed, w) }) {
+	if slices.ContainsFunc(list, func(w string) bool { return !selects(allowed, w) }) {
 		q.wrong(name, "must be one of %s", strings.Join(allowed, ", "))
 	}
 	return list
 }
+
+// selects reports whether a filter contains a value. An empty filter selects all.
+func selects(filter []string, v string) bool { return len(filter) == 0 || slices.Contains(filter, v) }
 
 // word returns a parameter with one of the allowed values; the first is the default.
 func (q *question) word(name string, allowed ...string) string {

@@ -17,13 +17,6 @@ type Remedies interface {
 	Approve(ctx context.Context, cluster, policy, by string) (ops.Job, error)
 }
 
-func (a *api) remedyRoutes() []route {
-	return []route{
-		{pattern: "GET /api/v1/remedies", needs: toRead, handler: a.limited(a.ask(about(a.remedies))), each: true},
-		{pattern: "POST /api/v1/remedies/{policy}", needs: toChange, handler: a.limited(a.jsonErrors(a.approveRemedy)), each: true},
-	}
-}
-
 // remedyLine is what a remediation policy would do now.
 type remedyLine struct {
 	Policy  string       `json:"policy"`

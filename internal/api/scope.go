@@ -232,7 +232,7 @@ func (s someOfAlertmanager) Silences() ([]alert.Silence, error) {
 	list, err := s.all.Silences()
 	return keep(s.visible, list, func(silence *alert.Silence) string {
 		for _, m := range silence.Matchers {
-			if m.Name == "cluster" && !m.IsRegex && (m.IsEqual == nil || *m.IsEqual) {
+			if m.Name == "cluster" && m.Operator() == "=" {
 				return m.Value
 			}
 		}

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -102,7 +103,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	v, h := &view.Verdict, view.Health
 	s := clusterStatus{
 		Cluster: v.Cluster, State: h.State, Healthy: h.State == cluster.Healthy, Degraded: h.State == cluster.Degraded, Summary: h.Summary(),
-		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: []endpointError{}, Unavailable: gaps{}, LastCheck: timeOf(v.Start),
+		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: gaps{}, LastCheck: timeOf(v.Start),
 	}
 	s.VersionFindings, s.Upgrades = diagnose.Versions(view)
 	g := &s.Unavailable
@@ -120,19 +121,10 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 			s.HealthyMembers++
 		}
 	}
-	for i := range v.Members {
-		s.NetworkPartition = s.NetworkPartition || v.Members[i].Partition.V
-	}
-	if len(s.Versions) > 0 {
-		s.Version = &s.Versions[0]
-	} else {
-		g.add("version", "no member reported it")
-	}
+	s.NetworkPartition = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Partition.V })
+	s.Version = known(g, "version", first(s.Versions), "no member reported it")
 	for _, r := range h.Reasons {
 		s.Reasons = append(s.Reasons, reason{r.Code, r.Severity, r.Member, r.Text, r.Alert, moment(r.Since)})
-	}
-	for _, f := range v.Failed {
-		s.Errors = append(s.Errors, endpointError{f.Endpoint, f.Member, f.Failure.Reason, f.Failure.Reason.Help()})
 	}
 	s.LeaderChanges = within(changes, v.Start.Add(-time.Hour))
 	if n := len(changes); n > 0 {
@@ -141,12 +133,17 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	return s
 }
 
+func errorsOf(v *cluster.Verdict) []endpointError {
+	list := []endpointError{}
+	for _, f := range v.Failed {
+		list = append(list, endpointError{f.Endpoint, f.Member, f.Failure.Reason, f.Failure.Reason.Help()})
+	}
+	return list
+}
+
 // memberCount counts voters and learners, started or not.
 func memberCount(v *cluster.Verdict) cluster.Opt[int] {
-	if !v.Voters.OK || !v.Learners.OK {
-		return cluster.Opt[int]{}
-	}
-	return cluster.Known(v.Voters.V + v.Learners.V)
+	return cluster.Opt[int]{V: v.Voters.V + v.Learners.V, OK: v.Voters.OK && v.Learners.OK}
 }
 
 func splitBrain(v *cluster.Verdict) cluster.Opt[bool] {
@@ -166,18 +163,15 @@ func leaderOf(g *gaps, v *cluster.Verdict) (id, name *string) {
 
 // versions returns the etcd versions of the members, most frequent first.
 func versions(v *cluster.Verdict) []string {
-	count, list := map[string]int{}, []string{}
+	count := map[string]int{}
 	for i := range v.Members {
 		if st := v.Members[i].Status; st != nil && st.Version != "" {
-			if count[st.Version]++; count[st.Version] == 1 {
-				list = append(list, st.Version)
-			}
+			count[st.Version]++
 		}
 	}
-	slices.SortFunc(list, func(x, y string) int {
+	return orNone(slices.SortedFunc(maps.Keys(count), func(x, y string) int {
 		return cmp.Or(cmp.Compare(count[y], count[x]), strings.Compare(x, y))
-	})
-	return list
+	}))
 }
 
 // alarms returns the active alarms, each with the time of its event.
@@ -188,10 +182,8 @@ func (a *api) alarms(v *cluster.Verdict) []alarmStatus {
 	}
 	for i := range v.Members {
 		m := &v.Members[i]
-		for kind, raised := range m.Alarms {
-			if raised {
-				add(m.ID, m.Label, kind)
-			}
+		for _, kind := range alarmsOf(m) {
+			add(m.ID, m.Label, kind)
 		}
 	}
 	for _, stray := range v.StrayAlarms {
@@ -265,7 +257,7 @@ func (a *api) clusters(q *question) (any, error) {
 	}
 	views, list := a.Fleet.Recent(q.Context(), recentEnough), []clusterLine{}
 	for i, line := range a.lines(q.Context(), views) {
-		if len(states) > 0 && !slices.Contains(states, string(line.State)) || !hasLabels(line.Labels, labels) {
+		if !selects(states, string(line.State)) || !hasLabels(line.Labels, labels) {
 			continue
 		}
 		if line.LastCheck != nil {
@@ -297,18 +289,13 @@ func (a *api) lines(ctx context.Context, views []fleet.View) []clusterLine {
 	}
 	list := make([]clusterLine, len(views))
 	for i := range views {
-		line := a.lineOf(&views[i], endpoints[views[i].Verdict.Cluster])
-		if counted {
-			line.Alerts = new(firing[line.Name])
-		} else {
-			line.Unavailable.add("alerts", "no source of alerts is available")
-		}
-		list[i] = line
+		name := views[i].Verdict.Cluster
+		list[i] = a.lineOf(&views[i], endpoints[name], cluster.Opt[int]{V: firing[name], OK: counted})
 	}
 	return list
 }
 
-func (a *api) lineOf(view *fleet.View, endpoints []string) clusterLine {
+func (a *api) lineOf(view *fleet.View, endpoints []string, alerts cluster.Opt[int]) clusterLine {
 	v := &view.Verdict
 	line := clusterLine{
 		Name: v.Cluster, Default: v.Cluster == a.DefaultCluster(), Labels: view.Labels, Endpoints: orNone(endpoints),
@@ -321,11 +308,8 @@ func (a *api) lineOf(view *fleet.View, endpoints []string) clusterLine {
 	g := &line.Unavailable
 	line.HasQuorum = known(g, "has_quorum", v.HasQuorum, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
 	line.MemberCount = known(g, "member_count", memberCount(v), noList)
-	if all := versions(v); len(all) > 0 {
-		line.Version = &all[0]
-	} else {
-		g.add("version", "no member reported it")
-	}
+	line.Version = known(g, "version", first(versions(v)), "no member reported it")
+	line.Alerts = known(g, "alerts", alerts, "no source of alerts is available")
 	return line
 }
 

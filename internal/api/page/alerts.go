@@ -130,8 +130,5 @@ func silenceText(s alert.Silence, now time.Time) string {
 			what = append(what, m.Name+" "+m.Value)
 		}
 	}
-	if len(what) == 0 {
-		what = []string{"everything"}
-	}
-	return "Silenced until " + clock(s.EndsAt, now) + " by " + s.CreatedBy + ": " + list(what) + ". " + s.Comment
+	return "Silenced until " + clock(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(list(what), "everything") + ". " + s.Comment
 }

@@ -1,7 +1,6 @@
 package page
 
 import (
-	"bytes"
 	"cmp"
 	"embed"
 	"encoding/hex"
@@ -49,5 +48,5 @@ func serveAsset(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.Query().Get("v") == versions()[name] {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
-	return send(w, r, bytes.NewReader(content))
+	return httpserver.Send(w, r, content)
 }

@@ -2,7 +2,6 @@ package page
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -21,7 +20,7 @@ import (
 type clusterPage struct {
 	Name        string
 	Path        string // of its page, escaped, below clusters/
-	Labels      []label
+	Labels      map[string]string
 	State       cluster.HealthState
 	Summary     string
 	Since       string // of the worst reason, or of the last event
@@ -44,8 +43,6 @@ type clusterPage struct {
 	Events      []eventRow
 	Window      window // that the charts show
 }
-
-type label struct{ Name, Value string }
 
 // reason is a reason for the state, with the runbook that helps.
 type reason struct {
@@ -96,7 +93,7 @@ type failure struct{ Endpoint, Member, Reason, Text string }
 func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event, now time.Time) clusterPage {
 	v := &view.Verdict
 	p := clusterPage{
-		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: labelsOf(view), State: view.Health.State,
+		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
 		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
 	}
 	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
@@ -157,14 +154,6 @@ func reasonsOf(all []cluster.HealthReason, events []store.Event, now time.Time) 
 		reasons = append(reasons, reason{Severity: r.Severity, Text: r.Text, Since: since(r, events, now), Runbook: runbookOf(r.Alert)})
 	}
 	return reasons
-}
-
-func labelsOf(view *fleet.View) []label {
-	var labels []label
-	for _, name := range slices.Sorted(maps.Keys(view.Labels)) {
-		labels = append(labels, label{name, view.Labels[name]})
-	}
-	return labels
 }
 
 // runbookOf returns the name of an alert's runbook, "" if there is none.

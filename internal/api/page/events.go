@@ -10,12 +10,9 @@ import (
 
 // eventRow is one event.
 type eventRow struct {
-	ID       uint64
-	Time     time.Time
-	Clock    string
-	Severity store.Severity
-	Text     string
-	Member   string
+	store.Event
+
+	Clock string
 }
 
 // shownEvents is how many events are listed at most.
@@ -26,10 +23,9 @@ func eventRows(events []store.Event, now time.Time) []eventRow {
 	events = events[max(len(events)-shownEvents, 0):]
 	rows := make([]eventRow, 0, len(events))
 	for _, e := range slices.Backward(events) {
-		if repeats(e, events) {
-			continue
+		if !repeats(e, events) {
+			rows = append(rows, eventRow{e, clock(e.Time, now)})
 		}
-		rows = append(rows, eventRow{e.ID, e.Time.UTC(), clock(e.Time, now), e.Severity, e.Message, e.Member})
 	}
 	return rows
 }

@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -32,8 +33,9 @@ type clusterRow struct {
 	More       int // reasons besides the one in Summary
 	Since      string
 	Members    string // serving members and all voting members, as in 2/3
-	Labels     []label
 }
+
+type label struct{ Name, Value string }
 
 func fleetPageOf(views []fleet.View, events []store.Event, query string, now time.Time) fleetPage {
 	p := fleetPage{Query: query, State: cluster.Healthy, Labels: commonLabels(views)}
@@ -45,7 +47,7 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 		v := &views[i]
 		row := clusterRow{
 			Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State, Summary: v.Health.Summary(),
-			More: max(len(v.Health.Reasons)-1, 0), Labels: labelsOf(v),
+			More: max(len(v.Health.Reasons)-1, 0),
 		}
 		if v.Verdict.Voters.OK && v.Verdict.VotersConfirmed.OK {
 			row.Members = fmt.Sprintf("%d/%d", v.Verdict.VotersConfirmed.V, v.Verdict.Voters.V)
@@ -91,23 +93,15 @@ const maxLabels = 12
 func commonLabels(views []fleet.View) []label {
 	count := map[label]int{}
 	for i := range views {
-		for _, l := range labelsOf(&views[i]) {
-			count[l]++
+		for name, value := range views[i].Labels {
+			count[label{name, value}]++
 		}
 	}
-	var labels []label
-	for l, n := range count {
-		if n < len(views) {
-			labels = append(labels, l)
-		}
-	}
-	slices.SortFunc(labels, func(a, b label) int {
-		return cmp.Or(count[b]-count[a], strings.Compare(a.Name, b.Name), strings.Compare(a.Value, b.Value))
-	})
+	maps.DeleteFunc(count, func(_ label, n int) bool { return n == len(views) })
+	byName := func(a, b label) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Value, b.Value)) }
+	labels := slices.SortedFunc(maps.Keys(count), func(a, b label) int { return cmp.Or(count[b]-count[a], byName(a, b)) })
 	labels = labels[:min(len(labels), maxLabels)]
-	slices.SortFunc(labels, func(a, b label) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Value, b.Value))
-	})
+	slices.SortFunc(labels, byName)
 	return labels
 }
 
@@ -121,13 +115,10 @@ func matching(views []fleet.View, query string) []fleet.View {
 }
 
 func matches(v *fleet.View, word string) bool {
-	if strings.Contains(strings.ToLower(v.Verdict.Cluster), word) {
-		return true
-	}
 	for name, value := range v.Labels {
 		if strings.ToLower(name+"="+value) == word {
 			return true
 		}
 	}
-	return false
+	return strings.Contains(strings.ToLower(v.Verdict.Cluster), word)
 }

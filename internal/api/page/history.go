@@ -61,20 +61,17 @@ func trendsOf(points []store.Point) map[cluster.ID]string {
 // lineThrough is the path of a line through the steps; those of 0 are gaps.
 func lineThrough(steps []int64, top int64) string {
 	var b strings.Builder
-	drawn := false
 	for i, s := range steps {
 		if s == 0 {
-			drawn = false
 			continue
 		}
 		x := float64(i) * trendWidth / float64(len(steps)-1)
 		y := trendHeight - 1 - (trendHeight-2)*float64(s)/float64(top)
-		if drawn {
+		if i > 0 && steps[i-1] != 0 {
 			fmt.Fprintf(&b, "L%.0f %.1f", x, y)
 		} else {
 			fmt.Fprintf(&b, "M%.0f %.1fh.6", x, y) // makes a single point visible
 		}
-		drawn = true
 	}
 	return b.String()
 }

@@ -2,6 +2,7 @@ package page
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -152,7 +153,7 @@ func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
 
 // now returns a View for a page that is being opened: a new one if it is available
 // within a glance, otherwise that of the last round.
-func (l *live) now(ctx context.Context, name string) (fleet.View, bool) {
+func (l *live) now(ctx context.Context, name string) (fleet.View, error) {
 	names := []string{name}
 	defer l.look(names)()
 	ctx, cancel := context.WithTimeout(ctx, glance)
@@ -160,26 +161,28 @@ func (l *live) now(ctx context.Context, name string) (fleet.View, bool) {
 	for {
 		views, changed := l.views(names)
 		if len(views) > 0 {
-			return views[0], true
+			return views[0], nil
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			if views = l.completed(names, nil); len(views) == 0 {
-				return fleet.View{}, false // it has just been removed
-			}
-			return views[0], true
+			return l.last(name)
 		}
 	}
+}
+
+// last returns the View of a cluster's last round.
+func (l *live) last(name string) (fleet.View, error) {
+	if views := l.completed([]string{name}, nil); len(views) > 0 {
+		return views[0], nil
+	}
+	return fleet.View{}, errNoCluster // it has just been removed
 }
 
 // completed adds the Views of the last rounds for clusters without a newer one.
 func (l *live) completed(names []string, views []fleet.View) []fleet.View {
 	byName := map[string]fleet.View{}
-	for _, v := range l.fleet.Latest() {
-		byName[v.Verdict.Cluster] = v
-	}
-	for _, v := range views {
+	for _, v := range slices.Concat(l.fleet.Latest(), views) {
 		byName[v.Verdict.Cluster] = v
 	}
 	var all []fleet.View

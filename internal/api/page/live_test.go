@@ -162,8 +162,8 @@ func TestOpeningDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(&counted{takes: time.Minute})
 		began := time.Now()
-		if _, ok := l.now(t.Context(), "prod"); !ok || time.Since(began) > glance {
-			t.Errorf("%t after %v", ok, time.Since(began))
+		if _, err := l.now(t.Context(), "prod"); err != nil || time.Since(began) > glance {
+			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})
 }

@@ -13,13 +13,11 @@
 package page
 
 import (
-	"bytes"
 	"context"
 	"embed"
 	"encoding/json"
 	"errors"
 	"html/template"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -135,10 +133,10 @@ func Routes(o Options) []Route {
 		get("/dashboards/{$}", p.dashboards)
 	}
 	// Streams are not compressed.
-	return append(routes,
-		Route{"GET /live", httpserver.Handler(o.Logger, p.fleetStream)},
-		Route{"GET /clusters/{cluster}/live", httpserver.Handler(o.Logger, p.clusterStream)},
-		Route{"GET /clusters/{cluster}/members/{member}/live", httpserver.Handler(o.Logger, p.memberStream)})
+	get("/live", p.fleetStream)
+	get("/clusters/{cluster}/live", p.clusterStream)
+	get("/clusters/{cluster}/members/{member}/live", p.memberStream)
+	return routes
 }
 
 // frame is a whole page, around the part that is updated.
@@ -182,17 +180,7 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, f frame) error {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", policy)
 	w.Header().Set("Cache-Control", "no-cache")
-	return send(w, r, bytes.NewReader(whole))
-}
-
-// send sends the whole content of from, compressed if the browser accepts that.
-func send(w http.ResponseWriter, r *http.Request, from io.Reader) error {
-	body, err := httpserver.ReadBody(r, from)
-	if err != nil {
-		return err
-	}
-	body.Send(w)
-	return nil
+	return httpserver.Send(w, r, whole)
 }
 
 // part is the input of a part's template.
@@ -245,11 +233,7 @@ func (p *pages) view(r *http.Request) (fleet.View, error) {
 	if !slices.Contains(p.Fleet.Names(), name) {
 		return fleet.View{}, errNoCluster
 	}
-	view, ok := p.live.now(r.Context(), name)
-	if !ok {
-		return view, errNoCluster
-	}
-	return view, nil
+	return p.live.now(r.Context(), name)
 }
 
 // single reports whether there is only one cluster, and makes it that of the path.
@@ -325,12 +309,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 	}
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
 	points, events, partial := p.older(r.Context(), name, span, points, events)
-	var view fleet.View
-	for _, v := range p.Fleet.Latest() {
-		if v.Verdict.Cluster == name {
-			view = v
-		}
-	}
+	view, _ := p.live.last(name) // empty if the cluster has just been removed
 	charts := historyOf(&view, points, events, span.From, span.To)
 	charts.Partial = partial
 	columns, err := json.Marshal(charts)
@@ -338,7 +317,7 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/json")
-	return send(w, r, bytes.NewReader(columns))
+	return httpserver.Send(w, r, columns)
 }
 
 // near is the gap before the first point in memory that is not worth filling from

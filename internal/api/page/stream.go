@@ -136,9 +136,7 @@ func eventOf(html []byte, now time.Time) []byte {
 		b.WriteString("event: part\n")
 		for line := range bytes.Lines(html) {
 			if line = bytes.TrimSpace(line); len(line) > 0 {
-				b.WriteString("data: ")
-				b.Write(line)
-				b.WriteByte('\n')
+				fmt.Fprintf(&b, "data: %s\n", line)
 			}
 		}
 		b.WriteByte('\n')

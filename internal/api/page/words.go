@@ -6,6 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -82,15 +85,7 @@ func count(n float64) string {
 	if n != math.Trunc(n) || math.Abs(n) >= 1e15 {
 		return fmt.Sprintf("%.4g", n)
 	}
-	digits := fmt.Sprintf("%.0f", n)
-	var b strings.Builder
-	for i, r := range digits {
-		if i > 0 && (len(digits)-i)%3 == 0 && digits[i-1] != '-' {
-			b.WriteRune('\u202f') // a narrow space that does not break
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
+	return strings.ReplaceAll(humanize.Comma(int64(n)), ",", "\u202f") // a narrow space that does not break
 }
 
 func number[T int | int64 | uint64](o cluster.Opt[T]) string {
@@ -101,16 +96,7 @@ func number[T int | int64 | uint64](o cluster.Opt[T]) string {
 }
 
 // list joins words with commas and "and".
-func list(words []string) string {
-	switch n := len(words); n {
-	case 0:
-		return ""
-	case 1:
-		return words[0]
-	default:
-		return strings.Join(words[:n-1], ", ") + " and " + words[n-1]
-	}
-}
+func list(words []string) string { return english.WordSeries(words, "and") }
 
 // failureTexts say why a request to a member failed.
 var failureTexts = map[cluster.Reason]string{
