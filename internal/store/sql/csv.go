@@ -3,6 +3,8 @@ package sql
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/base64"
 	"encoding/csv"
 	"errors"
@@ -11,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
@@ -20,21 +23,17 @@ import (
 // between step_seconds and sums.
 var header = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, columns, []string{"sums", "id", "subject", "body", "source", "format"})
 
-// table writes rows as CSV.
-type table struct {
-	w      *csv.Writer
-	titled bool // the header was written
+// exportTable writes the history as CSV; nothing, not even the header, if it is empty.
+func (h *History) exportTable(ctx context.Context, to io.Writer) error {
+	w := csv.NewWriter(to)
+	title := sync.OnceValue(func() error { return w.Write(header) })
+	err := h.export(ctx, func(l *line) error { return cmp.Or(title(), w.Write(l.cells())) })
+	w.Flush()
+	return errors.Join(err, w.Error())
 }
 
-func newTable(w io.Writer) *table { return &table{w: csv.NewWriter(w)} }
-
-func (t *table) write(l *line) error {
-	if !t.titled {
-		t.titled = true
-		if err := t.w.Write(header); err != nil {
-			return err
-		}
-	}
+// cells returns the line as a row below header.
+func (l *line) cells() []string {
 	step := ""
 	if l.Step > 0 {
 		step = strconv.FormatInt(l.Step, 10)
@@ -47,12 +46,7 @@ func (t *table) write(l *line) error {
 		}
 		row = append(row, text)
 	}
-	return t.w.Write(append(row, store.Cell(base64.StdEncoding.EncodeToString(l.Encoded)), store.Cell(l.ID), store.Cell(l.Subject), store.Cell(string(l.Body)), store.Cell(l.Source), strconv.Itoa(l.Format)))
-}
-
-func (t *table) flush() error {
-	t.w.Flush()
-	return t.w.Error()
+	return append(row, store.Cell(base64.StdEncoding.EncodeToString(l.Encoded)), store.Cell(l.ID), store.Cell(l.Subject), store.Cell(string(l.Body)), store.Cell(l.Source), strconv.Itoa(l.Format))
 }
 
 // textOf returns the text of a cell of that version of the format.

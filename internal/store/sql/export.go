@@ -60,8 +60,7 @@ func (h *History) Export(ctx context.Context, w io.Writer, f Format) error {
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	if f == CSV {
-		table := newTable(out)
-		return errors.Join(h.export(ctx, table.write), table.flush(), out.Flush())
+		return errors.Join(h.exportTable(ctx, out), out.Flush())
 	}
 	encoder := json.NewEncoder(out)
 	return errors.Join(h.export(ctx, func(l *line) error { return encoder.Encode(l) }), out.Flush())

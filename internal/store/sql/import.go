@@ -215,15 +215,13 @@ func (in *importer) flush(ctx context.Context) error {
 		}
 	}
 	clear(in.sums) // drops sums of resolutions that this database does not have
-	for len(in.moments) > 0 {
-		n := min(len(in.moments), 500)
-		if err := inParts(in.moments[:n], func(some []moment) error { return h.addMoments(ctx, some, in.summed) }); err != nil {
+	for batch := range slices.Chunk(in.moments, 500) {
+		if err := inParts(batch, func(some []moment) error { return h.addMoments(ctx, some, in.summed) }); err != nil {
 			return err
 		}
-		in.moments = in.moments[n:]
 	}
 	err := h.addRecords(ctx, in.records, false)
-	in.records = nil
+	in.moments, in.records = nil, nil
 	return err
 }
 
@@ -233,13 +231,8 @@ func (in *importer) writeSums(ctx context.Context, l *level, rows []sumRow) erro
 	for _, r := range rows {
 		moments = append(moments, r.moment)
 	}
-	if err := h.number(ctx, moments); err != nil {
+	if err := h.prepare(ctx, l, moments); err != nil {
 		return err
-	}
-	for at := range partsOf(l, moments) {
-		if err := h.engine.prepare(ctx, h.db, l, at); err != nil {
-			return err
-		}
 	}
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		return insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,

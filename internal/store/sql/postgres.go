@@ -113,7 +113,7 @@ func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error)
 	if timescale && !whole {
 		return nil, errEdition
 	}
-	p := &postgres{known: map[string]bool{}}
+	p := &postgres{}
 	if installed && whole && kind.String != "p" {
 		return &timescaleDB{p}, nil
 	}
@@ -122,8 +122,7 @@ func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error)
 
 // postgres is PostgreSQL, with tables partitioned by time.
 type postgres struct {
-	mu    sync.Mutex
-	known map[string]bool // partitions that exist; guarded by mu
+	known sync.Map // its keys are the names of partitions that exist
 }
 
 func (*postgres) name() string { return "postgresql" }
@@ -170,10 +169,7 @@ func sumsTable(l *level, partitioned string) string {
 func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *level, at int64) error {
 	number := at / l.part
 	name := fmt.Sprintf("%s_p%d", l.table, number)
-	p.mu.Lock()
-	known := p.known[name]
-	p.mu.Unlock()
-	if known {
+	if _, known := p.known.Load(name); known {
 		return nil
 	}
 	err := inTx(ctx, db, func(tx *sql.Tx) error {
@@ -195,9 +191,7 @@ func (p *postgres) prepare(ctx context.Context, db *sql.DB, l *level, at int64) 
 	if err != nil {
 		return err
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.known[name] = true
+	p.known.Store(name, true)
 	return nil
 }
 
@@ -217,9 +211,7 @@ func (p *postgres) expire(ctx context.Context, db *sql.DB, l *level, before int6
 		if err != nil || !dropped {
 			return err
 		}
-		p.mu.Lock()
-		delete(p.known, name)
-		p.mu.Unlock()
+		p.known.Delete(name)
 	}
 	if l.part <= 86400 {
 		return nil
@@ -266,9 +258,7 @@ func (p *postgres) refuses(err error) bool {
 		return false
 	}
 	if e.Code == "23514" && e.ConstraintName == "" { // the partition is missing: it was dropped
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		clear(p.known)
+		p.known.Clear()
 		return false
 	}
 	return strings.HasPrefix(e.Code, "22") || strings.HasPrefix(e.Code, "23") || strings.HasPrefix(e.Code, "54")

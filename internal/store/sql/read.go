@@ -142,44 +142,37 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 }
 
 // recordsQuery returns the query for the records that f selects, and its arguments.
-func recordsQuery(f store.RecordFilter) (query string, args []any) {
-	query, args = `SELECT id, at, cluster, subject, body FROM etcd_records WHERE kind = $1`, []any{string(f.Kind)}
-	where := func(condition string, value any) {
-		args = append(args, value)
-		query += fmt.Sprintf(" AND "+condition, len(args))
-	}
+func recordsQuery(f store.RecordFilter) (query string, args arguments) {
+	query = `SELECT id, at, cluster, subject, body FROM etcd_records WHERE kind = ` + args.add(string(f.Kind))
 	if f.ID != "" {
-		where("id = $%d", text(f.ID))
+		query += " AND id = " + args.add(text(f.ID))
 	}
 	if !f.Since.IsZero() {
-		where("at >= $%d", f.Since.UnixMilli())
+		query += " AND at >= " + args.add(f.Since.UnixMilli())
 	}
 	switch {
 	case f.BeforeID != "":
-		args = append(args, f.Before.UnixMilli(), text(f.BeforeID))
-		query += fmt.Sprintf(" AND (at, id) < ($%d, $%d)", len(args)-1, len(args))
+		query += " AND (at, id) < (" + args.add(f.Before.UnixMilli(), text(f.BeforeID)) + ")"
 	case !f.Before.IsZero():
-		where("at < $%d", f.Before.UnixMilli())
+		query += " AND at < " + args.add(f.Before.UnixMilli())
 	}
 	if f.AfterID != "" {
-		where("id > $%d", text(f.AfterID))
+		query += " AND id > " + args.add(text(f.AfterID))
 	}
 	if f.BelowID != "" {
-		where("id < $%d", text(f.BelowID))
+		query += " AND id < " + args.add(text(f.BelowID))
 	}
 	if len(f.Subjects) > 0 {
 		var starts []string
 		for _, s := range f.Subjects {
-			args = append(args, text(s))
-			starts = append(starts, fmt.Sprintf("substr(subject, 1, %d) = $%d", utf8.RuneCountInString(s), len(args)))
+			starts = append(starts, fmt.Sprintf("substr(subject, 1, %d) = %s", utf8.RuneCountInString(s), args.add(text(s))))
 		}
 		query += " AND (" + strings.Join(starts, " OR ") + ")"
 	}
 	if len(f.Clusters) > 0 {
 		var names []string
 		for _, c := range f.Clusters {
-			args = append(args, text(c))
-			names = append(names, fmt.Sprintf("$%d", len(args)))
+			names = append(names, args.add(text(c)))
 		}
 		query += " AND cluster IN (" + strings.Join(names, ", ") + ")"
 	}

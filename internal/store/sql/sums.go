@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -90,9 +91,7 @@ func (u *upkeep) sumUp(ctx context.Context, h *History, now time.Time) (first er
 	for i := range h.levels[1:] {
 		for time.Since(began) < sumLimit && failures < maxFailed {
 			at, err := h.sumOne(ctx, i+1, u.failed[i], now.Unix())
-			if first == nil {
-				first = err
-			}
+			first = cmp.Or(first, err)
 			if at == 0 {
 				delete(u.failed, i)
 				break

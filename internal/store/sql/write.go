@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -39,7 +39,9 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 		if len(rows) == 0 {
 			return nil
 		}
-		err := limited(ctx, rows, write)
+		limited, cancel := context.WithTimeout(ctx, writeLimit)
+		err := write(limited, rows)
+		cancel()
 		refused := err != nil && h.engine.refuses(err)
 		switch {
 		case refused && len(rows) > 1:
@@ -65,19 +67,17 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 	}
 }
 
-func limited[T any](ctx context.Context, rows []T, write func(context.Context, []T) error) error {
-	ctx, cancel := context.WithTimeout(ctx, writeLimit)
-	defer cancel()
-	return write(ctx, rows)
-}
-
-// partsOf returns the start of each partition that the moments belong to.
-func partsOf(l *level, moments []moment) map[int64]bool {
-	parts := map[int64]bool{}
-	for _, m := range moments {
-		parts[m.at-m.at%l.part] = true
+// prepare creates the series and the partitions of a level that the moments belong to.
+func (h *History) prepare(ctx context.Context, l *level, moments []moment) error {
+	if err := h.number(ctx, moments); err != nil {
+		return err
 	}
-	return parts
+	for _, m := range moments { // engines remember the partitions that exist
+		if err := h.engine.prepare(ctx, h.db, l, m.at); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // number looks up the numbers of series that are not cached yet, and creates
@@ -136,14 +136,8 @@ func (h *History) writeMoments(ctx context.Context, moments []moment) error {
 // addMoments is like writeMoments, but points older than summed are not summed up
 // again.
 func (h *History) addMoments(ctx context.Context, moments []moment, summed int64) error {
-	if err := h.number(ctx, moments); err != nil {
+	if err := h.prepare(ctx, &h.levels[0], moments); err != nil {
 		return err
-	}
-	points := &h.levels[0]
-	for at := range partsOf(points, moments) {
-		if err := h.engine.prepare(ctx, h.db, points, at); err != nil {
-			return err
-		}
 	}
 	moments = slices.SortedStableFunc(slices.Values(moments), func(a, b moment) int {
 		return cmp.Or(cmp.Compare(h.ids[a.member], h.ids[b.member]), cmp.Compare(a.at, b.at))
@@ -210,26 +204,30 @@ func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T
 		for n > len(rows) {
 			n /= 2
 		}
-		var b strings.Builder
-		fmt.Fprintf(&b, "INSERT INTO %s VALUES ", into)
-		var args []any
-		for i := range n {
-			if i > 0 {
-				b.WriteString(", ")
-			}
-			for j, v := range values(&rows[i]) {
-				args = append(args, v)
-				b.WriteString(map[bool]string{true: "(", false: ", "}[j == 0])
-				fmt.Fprintf(&b, "$%d", len(args))
-			}
-			b.WriteString(")")
+		var args arguments
+		tuples := make([]string, n)
+		for i := range tuples {
+			tuples[i] = "(" + args.add(values(&rows[i])...) + ")"
 		}
-		if _, err := tx.ExecContext(ctx, b.String()+" "+after, args...); err != nil {
+		if _, err := tx.ExecContext(ctx, "INSERT INTO "+into+" VALUES "+strings.Join(tuples, ", ")+" "+after, args...); err != nil {
 			return err
 		}
 		rows = rows[n:]
 	}
 	return nil
+}
+
+// arguments are those of a statement.
+type arguments []any
+
+// add adds values, and returns their placeholders.
+func (a *arguments) add(values ...any) string {
+	places := make([]string, len(values))
+	for i, v := range values {
+		*a = append(*a, v)
+		places[i] = "$" + strconv.Itoa(len(*a))
+	}
+	return strings.Join(places, ", ")
 }
 
 // twins is how far apart two processes may see the same event, because they query
