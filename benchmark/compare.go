@@ -1,6 +1,8 @@
 package benchmark
 
 import (
+	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -146,17 +148,10 @@ func differences(a, b Report) []string {
 	maps.Copy(all, y)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if fmt.Sprint(x[name]) != fmt.Sprint(y[name]) {
-			out = append(out, fmt.Sprintf("%s: %v, then %v", name, orNone(x[name]), orNone(y[name])))
+			out = append(out, fmt.Sprintf("%s: %v, then %v", name, cmp.Or(x[name], "none"), cmp.Or(y[name], "none")))
 		}
 	}
 	return out
-}
-
-func orNone(v any) any {
-	if v == nil {
-		return "none"
-	}
-	return v
 }
 
 func asMap(v any) (map[string]any, error) {
@@ -170,29 +165,19 @@ func asMap(v any) (map[string]any, error) {
 
 // WriteText prints a comparison as text.
 func (c Comparison) WriteText(w io.Writer) error {
-	t := &textWriter{w: w}
+	t := textWriter{bufio.NewWriter(w)}
 	for _, d := range c.Difference {
 		t.line("different %s", d)
 	}
-	t.table("figure\tbefore\tafter\tchange\t95 % interval\t", func(row func(string, ...any)) {
-		for _, f := range c.Figures {
-			row("%s\t%s\t%s\t%s\t%s\t%s", f.Name, f.print(f.Before), f.print(f.After), change(f.Change), f.interval(), f.verdict())
-		}
-	})
+	var rows [][]string
+	for _, f := range c.Figures {
+		rows = append(rows, []string{f.Name, figure(f.Name, f.Before), figure(f.Name, f.After), change(f.Change), f.interval(), f.verdict()})
+	}
+	t.table("figure\tbefore\tafter\tchange\t95 % interval\t", rows)
 	t.line("")
 	t.line("  These are means over the time slices of each run. The intervals do not include how much repeated runs vary,")
 	t.line("  so repeat both runs before you rely on a small change.")
-	return t.err
-}
-
-func (f FigureChange) print(v float64) string {
-	switch f.Name {
-	case "throughput":
-		return fmt.Sprintf("%.0f/s", v)
-	case "errors":
-		return fmt.Sprintf("%.3g %%", 100*v)
-	}
-	return seconds(v)
+	return t.Flush()
 }
 
 func change(fraction float64) string {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,6 +25,8 @@ type driver struct {
 	ctx      context.Context // ends with the run; the cause says why
 	fail     context.CancelCauseFunc
 	running  sync.WaitGroup // connections, attempts to open them, logins, the observer
+	moves    atomic.Int64   // connections that were moved to another member
+	losses   atomic.Int64   // connections that were lost
 
 	mu        sync.Mutex // guards the fields below
 	recorders map[recorderKey]*recorder
@@ -30,8 +34,6 @@ type driver struct {
 	scheduled bool // the phase has a rate
 	logins    map[string]*login
 	closed    bool
-	moves     int                  // connections that were moved to another member
-	losses    int                  // connections that were lost
 	logged    map[string]time.Time // when a loss was last logged, by endpoint
 }
 
@@ -109,10 +111,7 @@ func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlig
 // replaced, there is nothing to do.
 func (d *driver) replace(c *connection, reason error) {
 	w := c.worker
-	w.mu.Lock()
-	current := w.conn
-	w.mu.Unlock()
-	if current != nil || d.ended() {
+	if w.current() != nil || d.ended() {
 		return
 	}
 	d.countLoss(c.endpoint, reason)
@@ -134,8 +133,8 @@ func (d *driver) replace(c *connection, reason error) {
 // countLoss counts a lost connection. It logs only the first one per endpoint
 // and second, because connections are rarely lost alone.
 func (d *driver) countLoss(endpoint string, reason error) {
+	d.losses.Add(1)
 	d.mu.Lock()
-	d.losses++
 	recent := time.Since(d.logged[endpoint]) < time.Second
 	d.logged[endpoint] = time.Now()
 	d.mu.Unlock()
@@ -161,19 +160,14 @@ func (d *driver) followLeader() {
 		if err != nil {
 			continue // there is no leader yet; the next observation may know one
 		}
-		w.mu.Lock()
-		misplaced := w.conn != nil && w.conn.endpoint != want
-		w.mu.Unlock()
-		if !misplaced {
+		if c := w.current(); c == nil || c.endpoint == want {
 			continue
 		}
 		if err := d.open(d.ctx, w); err != nil {
 			d.c.Logger.Warn("cannot move a connection to the new leader", "err", err)
 			continue
 		}
-		d.mu.Lock()
-		d.moves++
-		d.mu.Unlock()
+		d.moves.Add(1)
 	}
 }
 
@@ -190,6 +184,13 @@ func (d *driver) recorder(w *worker, endpoint string) *recorder {
 		d.recorders[key] = r
 	}
 	return r
+}
+
+// allRecorders returns those of the current phase.
+func (d *driver) allRecorders() []*recorder {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.recorders))
 }
 
 func (d *driver) ended() bool { return d.ctx.Err() != nil }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -153,9 +151,7 @@ func (d *driver) drive(p *phase, limit time.Duration) (outcome, error) {
 	close(stopped)
 	collecting.Wait()
 	o.begun, o.ended = p.begun(), p.ended.Load()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	o.recorders = slices.Collect(maps.Values(d.recorders))
+	o.recorders = d.allRecorders()
 	return o, err
 }
 

@@ -52,17 +52,16 @@ const DefaultJob = "etcd-monitor-benchmark"
 // scheduled runs.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	return g.do(ctx, r.Cluster, r.Type, func(ctx context.Context, c *http.Client, p *push.Pusher) error {
-		registry := prometheus.NewRegistry()
 		result := pushed{Report: r, success: success, at: time.Now(), interval: g.Interval}
 		if success && result.interval <= 0 { // the push replaces all metrics of the group
 			result.interval = g.planned(ctx, c, r.Cluster, r.Type)
 		}
-		result.register(registry, outcomeMetrics)
+		result.register(p, outcomeMetrics)
 		if !success {
-			return p.Gatherer(registry).AddContext(ctx)
+			return p.AddContext(ctx)
 		}
-		result.register(registry, resultMetrics)
-		return p.Gatherer(registry).PushContext(ctx)
+		result.register(p, resultMetrics)
+		return p.PushContext(ctx)
 	})
 }
 
@@ -296,18 +295,16 @@ func slos(of func(SLOResult) float64) func(pushed) map[string]float64 {
 	}
 }
 
-// register adds the metrics of a push to a registry.
-func (p pushed) register(to *prometheus.Registry, metrics []metric) {
+// register adds metrics to a push.
+func (p pushed) register(to *push.Pusher, metrics []metric) {
 	for _, m := range metrics {
-		var labels []string
-		if m.label != "" {
-			labels = []string{m.label}
-		}
-		gauge := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: m.name, Help: m.help}, labels)
 		for value, v := range m.values(p) {
-			gauge.WithLabelValues([]string{value}[:len(labels)]...).Set(v)
+			o := prometheus.GaugeOpts{Name: m.name, Help: m.help}
+			if m.label != "" {
+				o.ConstLabels = prometheus.Labels{m.label: value}
+			}
+			to.Collector(prometheus.NewGaugeFunc(o, func() float64 { return v }))
 		}
-		to.MustRegister(gauge)
 	}
 }
 

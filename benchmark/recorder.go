@@ -1,7 +1,6 @@
 package benchmark
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -106,6 +105,14 @@ type slice struct {
 
 func newSlice() *slice { return &slice{latency: newHistogram(coarseDigits)} }
 
+// moveTo adds the results to another slice, and empties s.
+func (s *slice) moveTo(other *slice) {
+	other.latency.merge(s.latency)
+	other.failed += s.failed
+	s.latency.reset()
+	s.failed = 0
+}
+
 func newRecorder(endpoint string, kinds int, open bool) *recorder {
 	r := &recorder{endpoint: endpoint, failures: map[failure]*failed{}, slice: newSlice(), spare: newSlice()}
 	for range kinds {
@@ -142,16 +149,14 @@ func (r *recorder) fail(kind int, code, text string) {
 	f.count++
 }
 
-// takeSlice returns the results since the last call. They are valid until the
-// next call.
-func (r *recorder) takeSlice() *slice {
+// takeSlice adds the results since the last call to into. Connections do not wait for that:
+// they continue with the spare slice. It must not be called concurrently.
+func (r *recorder) takeSlice(into *slice) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	taken := r.slice
 	r.slice, r.spare = r.spare, taken
-	r.slice.latency.reset()
-	r.slice.failed = 0
-	return taken
+	r.mu.Unlock()
+	taken.moveTo(into)
 }
 
 // Point holds the results of a time slice of a run. An operation belongs to the
@@ -206,42 +211,25 @@ func (s *series) collect(stopped <-chan struct{}) {
 	tick := time.Tick(sliceTime)
 	tenth := newSlice()
 	last := s.began
-	for n := 1; ; n++ {
-		end := false
+	for n, end := 1, false; !end; n++ {
 		select {
 		case <-tick:
 		case <-stopped:
 			end = true
 		}
 		now := time.Now()
-		s.gather(tenth)
+		for _, r := range s.driver.allRecorders() {
+			r.takeSlice(tenth)
+		}
 		if len(s.tenths) < 100 {
 			s.tenths = append(s.tenths, s.point(tenth, last, now))
 		}
-		s.second.latency.merge(tenth.latency)
-		s.second.failed += tenth.failed
 		s.errors += tenth.failed
-		tenth.latency.reset()
-		tenth.failed = 0
+		tenth.moveTo(s.second)
 		last = now
 		if n%(10*s.width) == 0 || end {
 			s.push(now)
 		}
-		if end {
-			return
-		}
-	}
-}
-
-// gather adds the current slices of all recorders to into.
-func (s *series) gather(into *slice) {
-	s.driver.mu.Lock()
-	all := slices.Collect(maps.Values(s.driver.recorders))
-	s.driver.mu.Unlock()
-	for _, r := range all {
-		part := r.takeSlice()
-		into.latency.merge(part.latency)
-		into.failed += part.failed
 	}
 }
 
@@ -255,9 +243,7 @@ func (s *series) push(now time.Time) {
 	if len(s.points) == maxPoints {
 		s.halve()
 	}
-	if s.driver.c.Progress != nil {
-		s.driver.c.Progress(s.progress(pt, now))
-	}
+	s.driver.c.progress(s.progress(pt, now))
 }
 
 func (s *series) point(from *slice, began, ended time.Time) Point {

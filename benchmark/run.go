@@ -140,9 +140,7 @@ func (r *run) serverReport(members []MemberReport, o outcome) ServerReport {
 		Members: members, LeaderChanges: r.observer.leaderChanges(),
 		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: o.hostBusy},
 	}
-	r.driver.mu.Lock()
-	s.Reconnects, s.Moves = r.driver.losses, r.driver.moves
-	r.driver.mu.Unlock()
+	s.Reconnects, s.Moves = int(r.driver.losses.Load()), int(r.driver.moves.Load())
 	var endpoints []string
 	for _, rec := range o.recorders {
 		endpoints = append(endpoints, rec.endpoint)
@@ -199,11 +197,8 @@ func (r *run) warmUp() error {
 
 // load runs the measurement itself.
 func (r *run) load() (outcome, error) {
-	p := newPhase(r.work, unlimited)
+	p := newPhase(r.work, cmp.Or(r.c.Ops, unlimited))
 	p.record = true
-	if r.c.Ops > 0 {
-		p.limit.Store(r.c.Ops)
-	}
 	if r.c.Rate > 0 {
 		p.pacer = &pacer{rate: r.c.Rate}
 		if r.c.Duration > 0 {

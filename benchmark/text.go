@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"strings"
@@ -10,7 +11,7 @@ import (
 
 // WriteText prints a report as text.
 func (r Report) WriteText(w io.Writer) error {
-	t := &textWriter{w: w}
+	t := textWriter{bufio.NewWriter(w)}
 	t.heading(r)
 	if r.Stopped != "" {
 		t.line("")
@@ -20,11 +21,11 @@ func (r Report) WriteText(w io.Writer) error {
 	t.latencies(r)
 	t.histogram(r.Latency)
 	if len(r.Errors) > 0 {
-		t.table("error\toperation\tcount\tfirst message", func(row func(string, ...any)) {
-			for _, e := range r.Errors {
-				row("%s\t%s\t%d\t%s", e.Code, e.Kind, e.Count, e.Text)
-			}
-		})
+		var rows [][]string
+		for _, e := range r.Errors {
+			rows = append(rows, []string{e.Code, e.Kind, fmt.Sprint(e.Count), e.Text})
+		}
+		t.table("error\toperation\tcount\tfirst message", rows)
 	}
 	t.server(r)
 	t.search(r)
@@ -33,31 +34,25 @@ func (r Report) WriteText(w io.Writer) error {
 		t.line("")
 		t.line("  NOT CLEANED UP: %s", r.Leftover)
 	}
-	return t.err
+	return t.Flush()
 }
 
-// textWriter writes lines and tables until the first error, which it keeps.
-type textWriter struct {
-	w   io.Writer
-	err error
-}
+// textWriter writes lines and tables until the first error, which Flush returns.
+type textWriter struct{ *bufio.Writer }
 
 func (t *textWriter) line(format string, args ...any) {
-	if t.err == nil {
-		_, t.err = fmt.Fprintf(t.w, strings.TrimRight(format, " ")+"\n", args...)
-	}
+	fmt.Fprintf(t, strings.TrimRight(format, " ")+"\n", args...)
 }
 
 // table prints columns below their headings.
-func (t *textWriter) table(headings string, rows func(row func(format string, args ...any))) {
+func (t *textWriter) table(headings string, rows [][]string) {
 	t.line("")
-	if t.err != nil {
-		return
-	}
-	tw := tabwriter.NewWriter(t.w, 0, 0, 2, ' ', 0)
+	tw := tabwriter.NewWriter(t, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(tw, "  %s\n", headings)
-	rows(func(format string, args ...any) { fmt.Fprintf(tw, "  "+format+"\n", args...) })
-	t.err = tw.Flush()
+	for _, row := range rows {
+		fmt.Fprintf(tw, "  %s\n", strings.Join(row, "\t"))
+	}
+	tw.Flush()
 }
 
 func (t *textWriter) heading(r Report) {
@@ -125,31 +120,32 @@ func known[T any](v *T, print func(T) string) string {
 func opt(s *float64) string { return known(s, seconds) }
 
 func (t *textWriter) latencies(r Report) {
-	row := func(name string, d Distribution) string {
-		return strings.Join([]string{
-			name, fmt.Sprint(d.Count), opt(d.Min), opt(d.Mean), opt(d.P50), opt(d.P95), opt(d.P99), opt(d.P999), opt(d.Max),
-		}, "\t")
+	var rows [][]string
+	add := func(name string, d Distribution) {
+		rows = append(rows, []string{name, fmt.Sprint(d.Count), opt(d.Min), opt(d.Mean), opt(d.P50), opt(d.P95), opt(d.P99), opt(d.P999), opt(d.Max)})
 	}
-	t.table("latency (successful)\tcount\tmin\tmean\tp50\tp95\tp99\tp99.9\tmax", func(print func(string, ...any)) {
-		print("%s", row("all", r.Latency))
-		if len(r.Kinds) > 1 {
-			for _, k := range r.Kinds {
-				print("%s", row(k.Name, k.Latency))
-			}
+	add("all", r.Latency)
+	if len(r.Kinds) > 1 {
+		for _, k := range r.Kinds {
+			add(k.Name, k.Latency)
 		}
-		if r.Service != nil {
-			print("%s", row("service time", *r.Service))
+	}
+	if r.Service != nil {
+		add("service time", *r.Service)
+	}
+	if len(r.Endpoints) > 1 {
+		for _, e := range r.Endpoints {
+			add(withRole(e.Endpoint, e.Leader), e.Latency)
 		}
-		if len(r.Endpoints) > 1 {
-			for _, e := range r.Endpoints {
-				name := e.Endpoint
-				if e.Leader {
-					name += " (leader)"
-				}
-				print("%s", row(name, e.Latency))
-			}
-		}
-	})
+	}
+	t.table("latency (successful)\tcount\tmin\tmean\tp50\tp95\tp99\tp99.9\tmax", rows)
+}
+
+func withRole(name string, leader bool) string {
+	if leader {
+		return name + " (leader)"
+	}
+	return name
 }
 
 // barWidth is the width of the longest bar in a histogram.
@@ -158,10 +154,7 @@ const barWidth = 40
 func (t *textWriter) histogram(d Distribution) {
 	t.line("")
 	for _, b := range d.Buckets {
-		share := 0.0
-		if d.Count > 0 {
-			share = float64(b.Count) / float64(d.Count)
-		}
+		share := float64(b.Count) / float64(max(d.Count, 1))
 		bar := strings.Repeat("#", int(share*barWidth+0.5))
 		if bar == "" && b.Count > 0 {
 			bar = "."
@@ -172,15 +165,11 @@ func (t *textWriter) histogram(d Distribution) {
 
 func (t *textWriter) server(r Report) {
 	if len(r.Server.Members) > 0 {
-		t.table("member\tfsync p99\tdisk busy\tcommit p99\tpeers p99\tcores\tdatabase", func(row func(string, ...any)) {
-			for _, m := range r.Server.Members {
-				name := m.Member
-				if m.Leader {
-					name += " (leader)"
-				}
-				row("%s\t%s\t%s\t%s\t%s\t%s\t%s", name, atMost(m.FsyncP99), percent(m.FsyncBusy), atMost(m.CommitP99), atMost(m.PeerP99), of(m.CPUCores, m.CPULimit), mebibytes(m.DBSizeBytes))
-			}
-		})
+		var rows [][]string
+		for _, m := range r.Server.Members {
+			rows = append(rows, []string{withRole(m.Member, m.Leader), atMost(m.FsyncP99), percent(m.FsyncBusy), atMost(m.CommitP99), atMost(m.PeerP99), of(m.CPUCores, m.CPULimit), mebibytes(m.DBSizeBytes)})
+		}
+		t.table("member\tfsync p99\tdisk busy\tcommit p99\tpeers p99\tcores\tdatabase", rows)
 	}
 	c := r.Server.Client
 	if c.CPUSeconds != nil && c.CPUPerOp != nil && r.Duration > 0 {
@@ -226,15 +215,15 @@ func (t *textWriter) search(r Report) {
 	if len(r.Search) == 0 {
 		return
 	}
-	t.table("rate tried\tachieved\tp99\terrors\tmeets the targets", func(row func(string, ...any)) {
-		for _, s := range r.Search {
-			met := "no"
-			if s.Met {
-				met = "yes"
-			}
-			row("%.0f/s\t%.0f/s\t%s\t%.3g %%\t%s", s.Rate, s.Throughput, opt(s.P99), 100*s.ErrorRate, met)
+	var rows [][]string
+	for _, s := range r.Search {
+		met := "no"
+		if s.Met {
+			met = "yes"
 		}
-	})
+		rows = append(rows, []string{figure("throughput", s.Rate), figure("throughput", s.Throughput), opt(s.P99), figure("errors", s.ErrorRate), met})
+	}
+	t.table("rate tried\tachieved\tp99\terrors\tmeets the targets", rows)
 }
 
 func (t *textWriter) slos(r Report) {
@@ -256,24 +245,26 @@ func (t *textWriter) slos(r Report) {
 
 // summary returns the measured value and the target.
 func (s SLOResult) summary() string {
-	print := func(v float64) string {
-		switch s.Name {
-		case "p99_latency":
-			return seconds(v)
-		case "error_rate":
-			return fmt.Sprintf("%.3g %%", 100*v)
-		}
-		return fmt.Sprintf("%.0f/s", v)
-	}
 	actual := "not measured"
 	if s.Actual != nil {
-		actual = print(*s.Actual)
+		actual = figure(s.Name, *s.Actual)
 	}
 	target := "at least"
 	if s.Name == "p99_latency" || s.Name == "error_rate" {
 		target = "at most"
 	}
-	return fmt.Sprintf("%s, the target is %s %s", actual, target, print(s.Target))
+	return fmt.Sprintf("%s, the target is %s %s", actual, target, figure(s.Name, s.Target))
+}
+
+// figure formats the value of an SLO or of a compared figure, with its unit.
+func figure(name string, v float64) string {
+	switch name {
+	case "throughput", "read_throughput", "write_throughput":
+		return fmt.Sprintf("%.0f/s", v)
+	case "errors", "error_rate":
+		return fmt.Sprintf("%.3g %%", 100*v)
+	}
+	return seconds(v)
 }
 
 // seconds formats a time with three significant digits and a suitable unit.

@@ -44,6 +44,13 @@ func newWorker(d *driver, index, ops int) *worker {
 	return w
 }
 
+// current returns the connection; nil without one.
+func (w *worker) current() *connection {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.conn
+}
+
 // enter makes the worker take part in a phase. The previous phase has ended.
 func (w *worker) enter(p *phase) {
 	w.mu.Lock()

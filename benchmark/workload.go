@@ -24,8 +24,7 @@ type op struct {
 	started int64 // when it started; nanoseconds since the start of the phase
 
 	messages [][]byte // this op's own copies of the workload's templates
-	key      int64
-	lease    int64 // granted but not yet revoked
+	lease    int64    // granted but not yet revoked
 }
 
 // kind is a type of operation within a workload.
@@ -66,7 +65,7 @@ func (s *singleCall) kinds() []kind         { return []kind{s.kind} }
 func (s *singleCall) templates() []template { return []template{s.request} }
 
 func (s *singleCall) begin(o *op) {
-	m := o.messages[0]
+	m := o.messages[o.kind]
 	o.Method, o.Request = s.request.method, m
 	if s.patch != nil {
 		s.patch(s, o, m)
@@ -93,7 +92,7 @@ func newWorkload(c Config, k keyspace, seed uint64) workload {
 	case Read:
 		return b.reads()
 	case Mixed:
-		return &mixed{read: b.reads(), write: b.writes(), ratio: c.ReadRatio, seed: b.choose.seed}
+		return &mixed{parts: [2]*singleCall{b.reads(), b.writes()}, ratio: c.ReadRatio, seed: b.choose.seed}
 	case Ranges:
 		return b.ranges()
 	case Delete:
@@ -210,54 +209,37 @@ func (b *builder) txns() *singleCall {
 // mixed either reads or writes. The choice depends only on the number of the
 // operation, so runs with the same number of operations have the same reads.
 type mixed struct {
-	read, write *singleCall
-	ratio       float64
-	seed        uint64
+	parts [2]*singleCall // by kind: read, write
+	ratio float64
+	seed  uint64
 }
 
-func (m *mixed) kinds() []kind         { return []kind{m.read.kind, m.write.kind} }
-func (m *mixed) templates() []template { return []template{m.read.request, m.write.request} }
+func (m *mixed) kinds() []kind         { return []kind{m.parts[0].kind, m.parts[1].kind} }
+func (m *mixed) templates() []template { return []template{m.parts[0].request, m.parts[1].request} }
 
 func (m *mixed) begin(o *op) {
-	part := m.write
 	o.kind = 1
 	if unit(mix(^m.seed+uint64(o.index))) < m.ratio {
-		part, o.kind = m.read, 0
+		o.kind = 0
 	}
-	message := o.messages[o.kind]
-	o.Method, o.Request = part.request.method, message
-	part.request.set(message, 0, part.choose.key(o.index))
+	m.parts[o.kind].begin(o)
 }
 
-func (m *mixed) end(o *op) (bool, string) {
-	if o.kind == 0 {
-		return m.read.end(o)
-	}
-	return m.write.end(o)
-}
+func (m *mixed) end(o *op) (bool, string) { return m.parts[o.kind].end(o) }
 
 // cas reads a key and writes it if it has not changed in the meantime, until
 // that succeeds: one operation with two or more calls.
 type cas struct {
-	read      *singleCall
-	k         keyspace
-	value     []byte
-	conflicts atomic.Int64
+	*singleCall // the read
+	k           keyspace
+	value       []byte
+	conflicts   atomic.Int64
 }
 
 func (b *builder) cas() *cas {
 	read := b.reads()
-	read.kind.name = "cas"
-	read.kind.read = false
-	return &cas{read: read, k: b.k, value: b.value}
-}
-
-func (c *cas) kinds() []kind         { return c.read.kinds() }
-func (c *cas) templates() []template { return c.read.templates() }
-
-func (c *cas) begin(o *op) {
-	c.read.begin(o)
-	o.key = c.read.choose.key(o.index)
+	read.kind = kind{name: "cas"}
+	return &cas{singleCall: read, k: b.k, value: b.value}
 }
 
 func (c *cas) end(o *op) (bool, string) {
@@ -283,7 +265,7 @@ func (c *cas) end(o *op) (bool, string) {
 	if len(kvs.GetKvs()) != 1 {
 		return false, fmt.Sprintf("got %d keys, want 1", len(kvs.GetKvs()))
 	}
-	o.Method, o.Request = rpc.Txn, encode(c.swap(c.k.key(o.key), kvs.GetKvs()[0].GetModRevision()))
+	o.Method, o.Request = rpc.Txn, encode(c.swap(c.k.key(c.choose.key(o.index)), kvs.GetKvs()[0].GetModRevision()))
 	return true, ""
 }
 
