@@ -207,8 +207,7 @@ func (r *renderer) channels(route *yaml.Node, channels []string) {
 		drop(route, "routes")
 		return
 	}
-	channels = slices.Clone(channels)
-	slices.SortFunc(channels, func(a, b string) int {
+	channels = slices.SortedFunc(slices.Values(channels), func(a, b string) int {
 		return cmp.Compare(slices.Index(config.Channels, a), slices.Index(config.Channels, b))
 	})
 	shared := get(items(get(route, "routes"))[0], "routes")

@@ -101,22 +101,15 @@ func (c *checker) broken(data []byte, err error) {
 
 // twice finds duplicate keys, of which only one would take effect.
 func (c *checker) twice(n *yaml.Node, path string) {
-	switch n.Kind {
-	case yaml.MappingNode:
+	walk(n, yaml.MappingNode, path, "", func(n *yaml.Node, path, _ string) {
 		seen := map[string]int{}
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			k := n.Content[i]
+		each(n, path, func(k, _ *yaml.Node, path string) {
 			if line, ok := seen[k.Value]; ok {
-				c.fail(k, join(path, k.Value), "given twice (first at line %d)", line)
+				c.fail(k, path, "given twice (first at line %d)", line)
 			}
 			seen[k.Value] = k.Line
-			c.twice(n.Content[i+1], join(path, k.Value))
-		}
-	case yaml.SequenceNode:
-		for i, e := range n.Content {
-			c.twice(e, at(path, i))
-		}
-	}
+		})
+	})
 }
 
 // each calls do for the keys of a mapping, with their paths.
@@ -129,20 +122,21 @@ func each(n *yaml.Node, path string, do func(k, v *yaml.Node, path string)) {
 	}
 }
 
-// walk calls do for every scalar below n. It visits the target of an alias only
+// walk calls do for every node of a kind, from n down. It visits the target of an alias only
 // where the target is defined.
-func walk(n *yaml.Node, path, key string, do func(n *yaml.Node, path, key string)) {
+func walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, path, key string)) {
+	if n.Kind == kind {
+		do(n, path, key)
+	}
 	switch n.Kind {
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {
-			walk(n.Content[i+1], join(path, n.Content[i].Value), n.Content[i].Value, do)
+			walk(n.Content[i+1], kind, join(path, n.Content[i].Value), n.Content[i].Value, do)
 		}
 	case yaml.SequenceNode:
 		for i, e := range n.Content {
-			walk(e, at(path, i), key, do)
+			walk(e, kind, at(path, i), key, do)
 		}
-	case yaml.ScalarNode:
-		do(n, path, key)
 	}
 }
 

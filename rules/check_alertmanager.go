@@ -40,9 +40,9 @@ func CheckAlertmanager(file string) error {
 	top := docs[0]
 	c.keys(top)
 	c.receivers(top)
-	c.durations(top)
-	c.matchers(top)
-	c.secretFiles(top)
+	walk(top, yaml.ScalarNode, "", "", c.duration)
+	walk(top, yaml.ScalarNode, "", "", c.matchers)
+	walk(top, yaml.ScalarNode, "", "", c.secretFile)
 	c.templates(top)
 	return c.err()
 }
@@ -72,23 +72,18 @@ type amChecker struct {
 	dir string
 }
 
+// keyList has the keys that Alertmanager supports, see tools/alertmanager/keys.
+//
 //go:embed alertmanager.keys
 var keyList string
-
-// known is the set of keys that Alertmanager supports, see
-// tools/alertmanager/keys.
-var known = func() map[string]bool {
-	all := map[string]bool{}
-	for k := range strings.Lines(keyList) {
-		all[strings.TrimSpace(k)] = true
-	}
-	return all
-}
 
 // keys finds keys that Alertmanager does not know. path is the position of a
 // node in the file, schema that of its type in the list.
 func (c *amChecker) keys(top *yaml.Node) {
-	all := known()
+	all := map[string]bool{}
+	for k := range strings.Lines(keyList) {
+		all[strings.TrimSpace(k)] = true
+	}
 	var visit func(n *yaml.Node, path, schema string)
 	visit = func(n *yaml.Node, path, schema string) {
 		schema = strings.Replace(schema, "route.routes[]", "route", 1) // a route within a route
@@ -144,25 +139,21 @@ func (c *amChecker) receivers(top *yaml.Node) {
 	if len(items(get(root, "matchers"))) > 0 {
 		c.fail(get(root, "matchers"), "route.matchers", "not allowed: the top-level route must match all alerts")
 	}
-	c.eachRoute(root, "route", func(n *yaml.Node, path string) {
-		r := get(n, "receiver")
-		if r == nil {
-			return
-		}
-		if _, ok := names[r.Value]; !ok {
-			c.fail(r, path+".receiver", "there is no receiver %q", r.Value)
-		}
-	})
+	c.route(root, "route", names)
 }
 
-// eachRoute calls do once for a route and each route below it.
-func (c *amChecker) eachRoute(n *yaml.Node, path string, do func(n *yaml.Node, path string)) {
-	do(n, path)
+// route checks the receivers of a route and of each route below it.
+func (c *amChecker) route(n *yaml.Node, path string, receivers map[string]int) {
+	if r := get(n, "receiver"); r != nil {
+		if _, ok := receivers[r.Value]; !ok {
+			c.fail(r, path+".receiver", "there is no receiver %q", r.Value)
+		}
+	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if v := n.Content[i+1]; n.Content[i].Value == "routes" && v.Kind == yaml.SequenceNode {
 			for j, r := range v.Content {
 				if r.Kind == yaml.MappingNode {
-					c.eachRoute(r, at(path+".routes", j), do)
+					c.route(r, at(path+".routes", j), receivers)
 				}
 			}
 		}
@@ -173,34 +164,30 @@ func (c *amChecker) eachRoute(n *yaml.Node, path string, do func(n *yaml.Node, p
 // units.
 var timed = []string{"group_wait", "group_interval", "repeat_interval", "resolve_timeout"}
 
-func (c *amChecker) durations(top *yaml.Node) {
-	walk(top, "", "", func(n *yaml.Node, path, key string) {
-		if !slices.Contains(timed, key) {
-			return
-		}
-		d, err := model.ParseDuration(n.Value)
-		switch {
-		case err != nil:
-			c.fail(n, path, "%q is not a duration like 5m", n.Value)
-		case d == 0 && key != "group_wait":
-			c.fail(n, path, "must not be 0")
-		case key == "repeat_interval" && time.Duration(d) > 120*time.Hour:
-			c.fail(n, path, "is longer than Alertmanager's --data.retention (120h): notifications would repeat earlier")
-		}
-	})
+func (c *amChecker) duration(n *yaml.Node, path, key string) {
+	if !slices.Contains(timed, key) {
+		return
+	}
+	d, err := model.ParseDuration(n.Value)
+	switch {
+	case err != nil:
+		c.fail(n, path, "%q is not a duration like 5m", n.Value)
+	case d == 0 && key != "group_wait":
+		c.fail(n, path, "must not be 0")
+	case key == "repeat_interval" && time.Duration(d) > 120*time.Hour:
+		c.fail(n, path, "is longer than Alertmanager's --data.retention (120h): notifications would repeat earlier")
+	}
 }
 
 // matchers checks the syntax of matchers with the parser that works in all of
 // Alertmanager's modes.
-func (c *amChecker) matchers(top *yaml.Node) {
-	walk(top, "", "", func(n *yaml.Node, path, key string) {
-		if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
-			return
-		}
-		if _, err := parse.Matchers(n.Value); err != nil {
-			c.fail(n, path, "%s", err)
-		}
-	})
+func (c *amChecker) matchers(n *yaml.Node, path, key string) {
+	if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
+		return
+	}
+	if _, err := parse.Matchers(n.Value); err != nil {
+		c.fail(n, path, "%s", err)
+	}
 }
 
 // insideHTTP matches sections in which relative file names are relative to the
@@ -208,25 +195,23 @@ func (c *amChecker) matchers(top *yaml.Node) {
 // directory.
 var insideHTTP = regexp.MustCompile(`\.(http_config|tls_config)\.`)
 
-// secretFiles checks that secrets can be read from the files.
-func (c *amChecker) secretFiles(top *yaml.Node) {
-	walk(top, "", "", func(n *yaml.Node, path, key string) {
-		name := n.Value
-		isFile := strings.HasSuffix(key, "_file") || key == "files" && insideHTTP.MatchString(path)
-		if !isFile || name == "" {
+// secretFile checks that a secret can be read from its file.
+func (c *amChecker) secretFile(n *yaml.Node, path, key string) {
+	name := n.Value
+	isFile := strings.HasSuffix(key, "_file") || key == "files" && insideHTTP.MatchString(path)
+	if !isFile || name == "" {
+		return
+	}
+	if !filepath.IsAbs(name) {
+		if !insideHTTP.MatchString(path) {
+			c.fail(n, path, "%s: use an absolute path: a relative one is relative to Alertmanager's working directory, not to this file", name)
 			return
 		}
-		if !filepath.IsAbs(name) {
-			if !insideHTTP.MatchString(path) {
-				c.fail(n, path, "%s: use an absolute path: a relative one is relative to Alertmanager's working directory, not to this file", name)
-				return
-			}
-			name = filepath.Join(c.dir, name)
-		}
-		if err := readable(name); err != nil {
-			c.fail(n, path, "%s: %s", name, err)
-		}
-	})
+		name = filepath.Join(c.dir, name)
+	}
+	if err := readable(name); err != nil {
+		c.fail(n, path, "%s: %s", name, err)
+	}
 }
 
 // readable returns the reason why a secret cannot be read from a file, nil if

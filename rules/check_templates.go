@@ -56,7 +56,7 @@ func (c *amChecker) execute(top *yaml.Node, globs []string) {
 	if receivers == nil {
 		return
 	}
-	walk(receivers, "receivers", "", func(n *yaml.Node, path, key string) {
+	walk(receivers, yaml.ScalarNode, "receivers", "", func(n *yaml.Node, path, key string) {
 		if !strings.Contains(n.Value, "{{") {
 			return
 		}

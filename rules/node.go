@@ -1,6 +1,11 @@
 package rules
 
-import "go.yaml.in/yaml/v4"
+import (
+	"slices"
+	"strconv"
+
+	"go.yaml.in/yaml/v4"
+)
 
 // get returns the value of a key in a mapping, nil if there is none. It follows
 // an alias.
@@ -8,12 +13,20 @@ func get(n *yaml.Node, key string) *yaml.Node {
 	if n = follow(n); n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if n.Content[i].Value == key {
-			return follow(n.Content[i+1])
-		}
+	if i := index(n, key); i >= 0 {
+		return follow(n.Content[i+1])
 	}
 	return nil
+}
+
+// index returns the position of a key in a mapping, -1 if it is missing. Its value follows it.
+func index(n *yaml.Node, key string) int {
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		if n.Content[i].Value == key {
+			return i
+		}
+	}
+	return -1
 }
 
 // follow returns the target of an alias, or the node itself.
@@ -46,51 +59,38 @@ func text(n *yaml.Node, key string) string {
 
 // set sets a key in a mapping. value is a node, a string or a bool.
 func set(n *yaml.Node, key string, value any) {
-	v, ok := value.(*yaml.Node)
-	if !ok {
-		v = scalar(value)
+	v := nodeOf(value)
+	if i := index(n, key); i >= 0 {
+		v.LineComment = n.Content[i+1].LineComment
+		n.Content[i+1] = v
+		return
 	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if n.Content[i].Value == key {
-			v.LineComment = n.Content[i+1].LineComment
-			n.Content[i+1] = v
-			return
-		}
-	}
-	n.Content = append(n.Content, scalar(key), v)
+	n.Content = append(n.Content, nodeOf(key), v)
 }
 
-// scalar returns a node for a string or a bool.
-func scalar(value any) *yaml.Node {
-	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str"}
+// nodeOf returns a node for a string or a bool, and a node as it is.
+func nodeOf(value any) *yaml.Node {
 	switch v := value.(type) {
+	case *yaml.Node:
+		return v
 	case bool:
-		n.Tag, n.Value = "!!bool", map[bool]string{false: "false", true: "true"}[v]
-	case string:
-		n.Value = v
+		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: strconv.FormatBool(v)}
 	}
-	return n
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value.(string)}
 }
 
 // drop removes keys from a mapping.
 func drop(n *yaml.Node, keys ...string) {
 	for _, key := range keys {
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			if n.Content[i].Value == key {
-				n.Content = append(n.Content[:i], n.Content[i+2:]...)
-				break
-			}
+		if i := index(n, key); i >= 0 {
+			n.Content = slices.Delete(n.Content, i, i+2)
 		}
 	}
 }
 
-// list returns a list of strings on one line.
-func list(values ...string) *yaml.Node {
-	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-	for _, v := range values {
-		n.Content = append(n.Content, scalar(v))
-	}
-	return n
+// list returns a list of one string, on one line.
+func list(value string) *yaml.Node {
+	return &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle, Content: []*yaml.Node{nodeOf(value)}}
 }
 
 // mapping returns a mapping with the given keys and values: key, value, key,

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -41,12 +40,9 @@ type Links struct {
 
 // Rules returns a rule file for Prometheus.
 func Rules(name string, l Links) ([]byte, error) {
-	if !slices.Contains(Names, name) {
+	file, ok := map[string]string{Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml"}[name]
+	if !ok {
 		return nil, fmt.Errorf("unknown rules %q: use %s", name, strings.Join(Names, " or "))
-	}
-	file := "etcd-native.rules.yml"
-	if name == Exporter {
-		file = "etcd-monitor.rules.yml"
 	}
 	text, err := files.ReadFile(file)
 	if err != nil {
