@@ -39,32 +39,23 @@ func Run(t testing.TB, binary, file string, args ...string) *Alertmanager {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan struct{})
+	running, ended := context.WithCancel(context.Background())
 	go func() {
-		defer close(ended)
+		defer ended()
 		_ = cmd.Wait()
 	}()
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(os.Interrupt)
-		<-ended
+		<-running.Done()
 		if t.Failed() {
 			t.Logf("alertmanager: %s", logs.String())
 		}
 	})
-	err := await(t.Context(), 30*time.Second, func() bool { return isClosed(ended) || a.do(http.MethodGet, "/-/ready", nil, nil) == nil })
-	if err != nil || isClosed(ended) {
+	err := await(t.Context(), 30*time.Second, func() bool { return running.Err() != nil || a.do(http.MethodGet, "/-/ready", nil, nil) == nil })
+	if err != nil || running.Err() != nil {
 		t.Fatalf("alertmanager does not start: %v", err)
 	}
 	return a
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }
 
 // Alert is an alert as sent to Alertmanager, and as returned by it.

@@ -1,6 +1,7 @@
 package alerttest
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,81 +20,67 @@ import (
 // configuration that users get.
 func (s *Sinks) Local(t testing.TB, shipped string, factor int, webhook string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(shipped, "alertmanager.yml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if webhook == "" {
-		webhook = s.URL + "/webhook"
-	}
-	out := string(text)
+	out := readFile(t, filepath.Join(shipped, "alertmanager.yml"))
 	for _, r := range [][2]string{
 		{"smtp_smarthost: smtp.example.com:587", "smtp_require_tls: false\n  pagerduty_url: " + s.URL + "/pagerduty\n  smtp_smarthost: " + s.MailAddress},
 		{"/etc/alertmanager/secrets", s.Secrets},
-		{"http://etcd-monitor.example.com:8080/api/v1/alerts/webhook", webhook},
+		{"http://etcd-monitor.example.com:8080/api/v1/alerts/webhook", cmp.Or(webhook, s.URL+"/webhook")},
 	} {
 		if !strings.Contains(out, r[0]) {
 			t.Fatalf("alertmanager.yml: no %q in it", r[0])
 		}
 		out = strings.ReplaceAll(out, r[0], r[1])
 	}
-	out = divide(t, out, factor)
+	out = divide(t, out, timing, factor)
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "templates"), os.DirFS(filepath.Join(shipped, "templates"))); err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(dir, "alertmanager.yml")
-	if err := os.WriteFile(file, []byte(out), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
+	return writeFile(t, dir, "alertmanager.yml", out)
 }
 
-var timing = regexp.MustCompile(`(group_wait|group_interval|repeat_interval): (\d+[smh])\b`)
-
-// divide shortens the durations of routes.
-func divide(t testing.TB, text string, factor int) string {
-	t.Helper()
-	return timing.ReplaceAllStringFunc(text, func(found string) string {
-		m := timing.FindStringSubmatch(found)
-		return m[1] + ": " + shorter(t, m[2], factor)
-	})
-}
-
-// shorter divides a duration, to no less than a millisecond.
-func shorter(t testing.TB, text string, factor int) string {
-	t.Helper()
-	d, err := model.ParseDuration(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprintf("%dms", max(time.Duration(d).Milliseconds()/int64(factor), 1))
-}
-
+// Durations in routes and rules. The groups are the text before, the duration, and the text after.
 var (
-	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(\d+[smhd])$`)
+	timing  = regexp.MustCompile(`((?:group_wait|group_interval|repeat_interval): )(\d+[smh])(\b)`)
+	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(\d+[smhd])($)`)
 	looking = regexp.MustCompile(`(\[|offset )(\d+[smhd])(\]|:|\s)`)
 )
+
+// divide shortens durations in a text, to no less than a millisecond.
+func divide(t testing.TB, text string, durations *regexp.Regexp, factor int) string {
+	t.Helper()
+	return durations.ReplaceAllStringFunc(text, func(found string) string {
+		m := durations.FindStringSubmatch(found)
+		d, err := model.ParseDuration(m[2])
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("%s%dms%s", m[1], max(time.Duration(d).Milliseconds()/int64(factor), 1), m[3])
+	})
+}
 
 // Rules writes a rule file to dir, with every duration divided by factor, both
 // in `for` and in ranges.
 func Rules(t testing.TB, file, dir string, factor int) string {
 	t.Helper()
+	text := divide(t, readFile(t, file), waiting, factor)
+	return writeFile(t, dir, filepath.Base(file), divide(t, text, looking, factor))
+}
+
+func readFile(t testing.TB, file string) string {
+	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := waiting.ReplaceAllStringFunc(string(text), func(found string) string {
-		m := waiting.FindStringSubmatch(found)
-		return m[1] + shorter(t, m[2], factor)
-	})
-	out = looking.ReplaceAllStringFunc(out, func(found string) string {
-		m := looking.FindStringSubmatch(found)
-		return m[1] + shorter(t, m[2], factor) + m[3]
-	})
-	name := filepath.Join(dir, filepath.Base(file))
-	if err := os.WriteFile(name, []byte(out), 0o600); err != nil {
+	return string(text)
+}
+
+func writeFile(t testing.TB, dir, name, text string) (path string) {
+	t.Helper()
+	path = filepath.Join(dir, name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return name
+	return path
 }

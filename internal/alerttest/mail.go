@@ -11,6 +11,7 @@ import (
 	"net/mail"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
@@ -21,19 +22,15 @@ func (s *Sinks) serveMail(l net.Listener) (stop func()) {
 	srv := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &session{sinks: s}, nil }))
 	srv.Domain = "localhost"
 	srv.AllowInsecureAuth = true
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = srv.Serve(l)
-	}()
-	return func() { _ = srv.Close(); <-done }
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = srv.Serve(l) })
+	return func() { _ = srv.Close(); serving.Wait() }
 }
 
 // session is one SMTP connection.
 type session struct {
 	sinks *Sinks
 	known bool
-	to    []string
 }
 
 func (*session) AuthMechanisms() []string { return []string{sasl.Plain} }
@@ -57,9 +54,9 @@ func (s *session) Mail(string, *smtp.MailOptions) error {
 	return nil
 }
 
-func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error { s.to = append(s.to, to); return nil }
-func (s *session) Reset()                                    { s.to = nil }
-func (*session) Logout() error                               { return nil }
+func (*session) Rcpt(string, *smtp.RcptOptions) error { return nil }
+func (*session) Reset()                               {}
+func (*session) Logout() error                        { return nil }
 
 func (s *session) Data(r io.Reader) error {
 	n, err := readMail(r)

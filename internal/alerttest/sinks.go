@@ -4,8 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -49,7 +48,7 @@ type Sinks struct {
 // NewSinks starts the servers. They stop when the test ends.
 func NewSinks(t testing.TB) *Sinks {
 	t.Helper()
-	s := &Sinks{t: t, Secrets: filepath.Join(t.TempDir(), "secrets")}
+	s := &Sinks{t: t, Secrets: t.TempDir()}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /slack", s.slack)
 	mux.HandleFunc("POST /pagerduty", s.pagerDuty)
@@ -75,23 +74,13 @@ func NewSinks(t testing.TB) *Sinks {
 		srv.Close()
 		stop()
 	})
-	s.writeSecrets()
-	return s
-}
-
-func (s *Sinks) writeSecrets() {
-	s.t.Helper()
-	if err := os.MkdirAll(s.Secrets, 0o700); err != nil {
-		s.t.Fatal(err)
-	}
 	for name, text := range map[string]string{
 		"smtp_password": smtpPassword, "slack_url": s.URL + "/slack", "pagerduty_key": routingKey,
 		"webhook_token": Token, "watchdog_url": s.URL + "/watchdog",
 	} {
-		if err := os.WriteFile(filepath.Join(s.Secrets, name), []byte(text+"\n"), 0o600); err != nil {
-			s.t.Fatal(err)
-		}
+		writeFile(t, s.Secrets, name, text+"\n")
 	}
+	return s
 }
 
 // Notes returns all received messages, oldest first.
@@ -103,13 +92,7 @@ func (s *Sinks) Notes() []Note {
 
 // Find returns the messages for which cond holds.
 func (s *Sinks) Find(cond func(Note) bool) []Note {
-	var found []Note
-	for _, n := range s.Notes() {
-		if cond(n) {
-			found = append(found, n)
-		}
-	}
-	return found
+	return slices.DeleteFunc(s.Notes(), func(n Note) bool { return !cond(n) })
 }
 
 // Await waits for a message for which cond holds. It also accepts earlier

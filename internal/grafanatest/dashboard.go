@@ -3,6 +3,7 @@ package grafanatest
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // Dashboard is a Grafana dashboard file, limited to the fields that we use.
@@ -150,11 +151,5 @@ func Read(text []byte) (*Dashboard, error) {
 
 // Drawn returns the panels without row headings.
 func (d *Dashboard) Drawn() []Panel {
-	var drawn []Panel
-	for _, p := range d.Panels {
-		if p.Type != "row" {
-			drawn = append(drawn, p)
-		}
-	}
-	return drawn
+	return slices.DeleteFunc(slices.Clone(d.Panels), func(p Panel) bool { return p.Type == "row" })
 }

@@ -1,6 +1,7 @@
 package grafanatest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -83,16 +84,12 @@ func merge(rows []row, added row) []row {
 
 // organize selects, orders and renames columns.
 func organize(rows []row, t Transformation) Table {
-	fields := map[string]bool{}
+	var shown []string
 	for _, r := range rows {
 		for name := range r {
-			fields[name] = !t.Options.ExcludeByName[name]
-		}
-	}
-	var shown []string
-	for name, yes := range fields {
-		if yes {
-			shown = append(shown, name)
+			if !t.Options.ExcludeByName[name] && !slices.Contains(shown, name) {
+				shown = append(shown, name)
+			}
 		}
 	}
 	place := func(name string) int {
@@ -104,11 +101,7 @@ func organize(rows []row, t Transformation) Table {
 	slices.SortFunc(shown, func(a, b string) int { return place(a) - place(b) })
 	var out Table
 	for _, name := range shown {
-		if renamed := t.Options.RenameByName[name]; renamed != "" {
-			out.Columns = append(out.Columns, renamed)
-		} else {
-			out.Columns = append(out.Columns, name)
-		}
+		out.Columns = append(out.Columns, cmp.Or(t.Options.RenameByName[name], name))
 	}
 	for _, r := range rows {
 		cells := make([]Cell, len(shown))

@@ -66,14 +66,13 @@ func lines(path string, do func(fields []string) error) error {
 	if err != nil {
 		return err
 	}
-	n := 0
-	for line := range strings.Lines(string(text)) {
-		line = strings.TrimRight(line, "\r\n")
-		if n++; line == "" || strings.HasPrefix(line, "#") {
+	for i, line := range strings.Split(string(text), "\n") {
+		line = strings.TrimRight(line, "\r")
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		if err := do(strings.Split(line, "\t")); err != nil {
-			return fmt.Errorf("%s:%d: %w", path, n, err)
+			return fmt.Errorf("%s:%d: %w", path, i+1, err)
 		}
 	}
 	return nil

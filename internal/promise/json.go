@@ -1,6 +1,7 @@
 package promise
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"reflect"
@@ -34,10 +35,7 @@ func (o Offer) addJSON(name string, t reflect.Type, within []reflect.Type) {
 			if !f.IsExported() || field == "-" || f.Anonymous && field == "" || inNamed(t, f) {
 				continue
 			}
-			if field == "" {
-				field = f.Name
-			}
-			o.addJSON(name+"."+field, f.Type, within)
+			o.addJSON(name+"."+cmp.Or(field, f.Name), f.Type, within)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"testing/fstest"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -14,14 +15,14 @@ type bench struct {
 	options
 	source *source
 	tests  []*testFile
-	others map[string]string // other rule files that the tests load
+	inputs fstest.MapFS // the tests, and the rule files that they load
 	plans  map[*rule]*plan
 }
 
 // testFile is a file of unit tests that loads the rules.
 type testFile struct {
-	name, text string
-	groups     []testGroup
+	name   string
+	groups []testGroup
 }
 
 // testGroup is one test in the file, in promtool's format.
@@ -29,7 +30,7 @@ type testGroup struct{ name, text string }
 
 // newBench reads the tests and finds out which rules they test.
 func newBench(o options, s *source) (*bench, error) {
-	b := &bench{options: o, source: s, others: map[string]string{}, plans: map[*rule]*plan{}}
+	b := &bench{options: o, source: s, inputs: fstest.MapFS{}, plans: map[*rule]*plan{}}
 	dir := filepath.Join(filepath.Dir(s.path), "tests")
 	files, err := filepath.Glob(filepath.Join(dir, "*.yml"))
 	if err != nil {
@@ -67,7 +68,8 @@ func (b *bench) load(file string) error {
 	if !slices.Contains(content.RuleFiles, "../"+b.source.base()) {
 		return nil
 	}
-	t := &testFile{name: filepath.Base(file), text: string(raw)}
+	t := &testFile{name: filepath.Base(file)}
+	b.inputs["tests/"+t.name] = &fstest.MapFile{Data: raw}
 	for i := range content.Tests {
 		n := &content.Tests[i]
 		text, err := yaml.Marshal(n)
@@ -85,13 +87,11 @@ func (b *bench) load(file string) error {
 	}
 	b.tests = append(b.tests, t)
 	for _, rules := range content.RuleFiles {
-		if base := filepath.Base(rules); base != b.source.base() {
-			other, err := os.ReadFile(filepath.Join(filepath.Dir(file), rules))
-			if err != nil {
-				return err
-			}
-			b.others[base] = string(other)
+		text, err := os.ReadFile(filepath.Join(filepath.Dir(file), rules))
+		if err != nil {
+			return err
 		}
+		b.inputs[filepath.Base(rules)] = &fstest.MapFile{Data: text}
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -63,12 +64,5 @@ func (e *equivalents) survived(m *mutant) bool {
 
 // stale returns the entries without a surviving mutant.
 func (e *equivalents) stale() []string {
-	var keys []string
-	for key, seen := range e.seen {
-		if !seen {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.seen)), func(key string) bool { return e.seen[key] })
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 )
 
@@ -78,26 +80,20 @@ type trial struct {
 	mu    sync.Mutex // guards the fields below
 	sum   score
 	tried int
-	err   error // the first error that prevented a verdict
 }
 
-// run starts several workers, each with its own directory.
+// run starts several workers, each with its own directory. It returns the first error that
+// prevented a verdict.
 func (t *trial) run(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var all []*mutant
-	for _, m := range mutants(t.bench.source) {
-		if t.bench.only.MatchString(m.rule.name) {
-			all = append(all, m)
-		}
-	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	all := slices.DeleteFunc(mutants(t.bench.source), func(m *mutant) bool { return !t.bench.only.MatchString(m.rule.name) })
 	queue := make(chan *mutant)
 	var wg sync.WaitGroup
 	for range t.bench.workers {
 		wg.Go(func() {
 			if err := t.work(ctx, queue, len(all)); err != nil {
-				t.fail(err)
-				cancel()
+				fail(err)
 			}
 		})
 	}
@@ -109,18 +105,19 @@ func (t *trial) run(ctx context.Context) error {
 	}
 	close(queue)
 	wg.Wait()
-	if t.err == nil && ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return t.err
+	return context.Cause(ctx)
 }
 
 func (t *trial) work(ctx context.Context, queue <-chan *mutant, total int) error {
-	w, err := t.bench.worker()
+	dir, err := os.MkdirTemp("", "mutate")
 	if err != nil {
 		return err
 	}
-	defer w.close()
+	defer func() { _ = os.RemoveAll(dir) }()
+	if err := os.CopyFS(dir, t.bench.inputs); err != nil {
+		return err
+	}
+	w := &worker{t.bench, dir}
 	for m := range queue {
 		v, err := w.try(ctx, m)
 		if err != nil {
@@ -129,14 +126,6 @@ func (t *trial) work(ctx context.Context, queue <-chan *mutant, total int) error
 		t.take(m, v, total)
 	}
 	return nil
-}
-
-func (t *trial) fail(err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.err == nil {
-		t.err = err
-	}
 }
 
 // take counts a verdict and prints the mutant if it survived.

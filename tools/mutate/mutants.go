@@ -47,9 +47,11 @@ func mutants(s *source) []*mutant {
 	var all []*mutant
 	for i := range s.rules {
 		r := &s.rules[i]
-		add := func(at span, by string) {
-			if at.of(s.text) != by {
-				all = append(all, &mutant{of: s, rule: r, at: at, by: by})
+		add := func(at span, replacements ...string) {
+			for _, by := range replacements {
+				if at.of(s.text) != by {
+					all = append(all, &mutant{of: s, rule: r, at: at, by: by})
+				}
 			}
 		}
 		tokens := lex(s.text, r.expr)
@@ -59,9 +61,7 @@ func mutants(s *source) []*mutant {
 		for _, d := range []span{r.wait, r.keep} {
 			if d.to > 0 {
 				add(d, "0s")
-				for _, by := range durations(d.of(s.text)) {
-					add(d, by)
-				}
+				add(d, durations(d.of(s.text))...)
 			}
 		}
 		if r.severity.to > 0 {
@@ -91,7 +91,7 @@ var operators = map[string][]string{
 var matchers = map[string]string{"=": "!=", "!=": "=", "=~": "!~", "!~": "=~"}
 
 // mutate adds all mutations of one token.
-func mutate(tokens []token, k int, add func(span, string)) {
+func mutate(tokens []token, k int, add func(span, ...string)) {
 	t := tokens[k]
 	at := span{t.at, t.at + len(t.text)}
 	switch {
@@ -103,27 +103,19 @@ func mutate(tokens []token, k int, add func(span, string)) {
 	case t.group != "" && t.kind == ident:
 		dropLabel(tokens, k, add)
 	case t.kind == ident:
-		for _, by := range swaps[t.text] {
-			add(at, by)
-		}
+		add(at, swaps[t.text]...)
 	case t.kind == symbol:
-		for _, by := range operators[t.text] {
-			add(at, by)
-		}
+		add(at, operators[t.text]...)
 	case t.kind == number:
-		for _, by := range numbers(t.text) {
-			add(at, by)
-		}
+		add(at, numbers(t.text)...)
 	case t.kind == duration:
-		for _, by := range durations(t.text) {
-			add(at, by)
-		}
+		add(at, durations(t.text)...)
 	}
 }
 
 // dropMatcher removes the matcher with the operator k, and each alternative of
 // a regular expression in turn.
-func dropMatcher(tokens []token, k int, add func(span, string)) {
+func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 	if k == 0 || k+2 >= len(tokens) {
 		return
 	}
@@ -147,7 +139,7 @@ func dropMatcher(tokens []token, k int, add func(span, string)) {
 }
 
 // dropLabel removes the label k from its list.
-func dropLabel(tokens []token, k int, add func(span, string)) {
+func dropLabel(tokens []token, k int, add func(span, ...string)) {
 	at := span{tokens[k].at, tokens[k].at + len(tokens[k].text)}
 	switch before, after := tokens[k-1], tokens[k+1]; {
 	case after.is(","):

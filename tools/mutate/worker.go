@@ -23,40 +23,6 @@ type worker struct {
 	dir   string
 }
 
-func (b *bench) worker() (*worker, error) {
-	dir, err := os.MkdirTemp("", "mutate")
-	if err != nil {
-		return nil, err
-	}
-	w := &worker{b, dir}
-	if err := w.fill(); err != nil {
-		w.close()
-		return nil, err
-	}
-	return w, nil
-}
-
-func (w *worker) fill() error {
-	if err := os.Mkdir(filepath.Join(w.dir, "tests"), 0o755); err != nil {
-		return err
-	}
-	files := map[string]string{w.rules(): w.bench.source.text}
-	for name, text := range w.bench.others {
-		files[filepath.Join(w.dir, name)] = text
-	}
-	for _, t := range w.bench.tests {
-		files[w.test(t.name)] = t.text
-	}
-	for path, text := range files {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (w *worker) close() { _ = os.RemoveAll(w.dir) }
-
 func (w *worker) rules() string { return filepath.Join(w.dir, w.bench.source.base()) }
 
 func (w *worker) test(name string) string { return filepath.Join(w.dir, "tests", name) }

@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	var o options
+	o := options{chosen: map[string]grafanatest.Values{}}
 	flag.StringVar(&o.prometheus, "prometheus", "http://localhost:9090", "URL of Prometheus")
 	flag.DurationVar(&o.scrape, "scrape", 15*time.Second, "scrape interval of Prometheus")
 	flag.DurationVar(&o.last, "last", time.Hour, "time range to draw")
@@ -45,9 +45,6 @@ func (o *options) choose(text string) error {
 	name, value, both := strings.Cut(rest, "=")
 	if !ok || !both {
 		return fmt.Errorf("%q is not DASHBOARD:NAME=VALUE", text)
-	}
-	if o.chosen == nil {
-		o.chosen = map[string]grafanatest.Values{}
 	}
 	if o.chosen[dashboard] == nil {
 		o.chosen[dashboard] = grafanatest.Values{}

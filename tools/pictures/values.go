@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"math"
@@ -37,9 +38,7 @@ func drawBars(p grafanatest.Panel, lines []line) string {
 	if f := p.FieldConfig.Defaults; f.Max != nil {
 		high = *f.Max
 	}
-	if high == 0 {
-		high = 1
-	}
+	high = cmp.Or(high, 1)
 	var b strings.Builder
 	for _, l := range lines {
 		text, color := show(p.FieldConfig.Defaults, l.Last())
