@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
@@ -186,25 +186,21 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 		var observing sync.WaitGroup
 		defer observing.Wait()
 		defer cancel()
-		observing.Go(func() { a.keepObserving(ctx, filter.Clusters) })
+		background.Repeat(ctx, &observing, 0, func() time.Duration { return a.observe(ctx, filter.Clusters) })
 		return a.send(ctx, w, filter, wants)
 	})
 }
 
-// keepObserving observes clusters until ctx ends; none means all. Streams share the
+// observe observes clusters for a stream; none means all. Streams share the
 // observations with each other and with the rest of the API.
-func (a *api) keepObserving(ctx context.Context, clusters []string) {
-	for {
-		if len(clusters) == 0 {
-			a.Fleet.Recent(ctx, observeEvery/2)
-		}
-		for _, name := range clusters {
-			_, _ = a.Fleet.RecentView(ctx, name, observeEvery/2) // it may just have been removed
-		}
-		if !etcd.Sleep(ctx, observeEvery) {
-			return
-		}
+func (a *api) observe(ctx context.Context, clusters []string) (pause time.Duration) {
+	if len(clusters) == 0 {
+		a.Fleet.Recent(ctx, observeEvery/2)
 	}
+	for _, name := range clusters {
+		_, _ = a.Fleet.RecentView(ctx, name, observeEvery/2) // it may just have been removed
+	}
+	return observeEvery
 }
 
 // send writes events until ctx ends or the client disconnects.

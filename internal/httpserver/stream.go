@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 )
 
 type whileKey struct{}
@@ -19,22 +21,6 @@ func StreamWhile(ctx context.Context, while func() bool) context.Context {
 
 // lookEvery is how often while is called.
 const lookEvery = 5 * time.Second
-
-// endUnless calls end as soon as while returns false, unless ctx ends first.
-func endUnless(ctx context.Context, end func(), while func() bool) {
-	tick := time.Tick(lookEvery)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-			if !while() {
-				end()
-				return
-			}
-		}
-	}
-}
 
 // Stream sends what send writes, for as long as send runs. Each write is sent at once, and
 // the write timeout of the server applies to each write, not to all. The context ends when
@@ -54,7 +40,12 @@ func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Contex
 		var looking sync.WaitGroup
 		defer looking.Wait()
 		defer cancel()
-		looking.Go(func() { endUnless(ctx, cancel, func() bool { return while() && (!served || info.valid(r)) }) })
+		background.Repeat(ctx, &looking, lookEvery, func() time.Duration {
+			if !while() || served && !info.valid(r) {
+				cancel()
+			}
+			return lookEvery
+		})
 	}
 	s := &stream{w: w, control: http.NewResponseController(w), timeout: timeout}
 	if err := s.flush(); err != nil { // the headers tell the client that it is connected

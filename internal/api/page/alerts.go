@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alert"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 // alerts caches the alerts and silences of Alertmanager while a page is open. A
@@ -31,24 +30,17 @@ const (
 	alertsGoodFor = 30 * time.Second
 )
 
-// follow queries Alertmanager at intervals until ctx ends.
-func (a *alerts) follow(ctx context.Context) {
-	if a.manager == nil {
-		return
+// refresh queries Alertmanager, which must be configured.
+func (a *alerts) refresh(ctx context.Context) (pause time.Duration) {
+	active, err := a.manager.Alerts()
+	var silences []alert.Silence
+	if err == nil && ctx.Err() == nil {
+		silences, err = a.manager.Silences()
 	}
-	for {
-		active, err := a.manager.Alerts()
-		var silences []alert.Silence
-		if err == nil && ctx.Err() == nil {
-			silences, err = a.manager.Silences()
-		}
-		a.mu.Lock()
-		a.at, a.active, a.silences, a.err = time.Now(), active, silences, err
-		a.mu.Unlock()
-		if !etcd.Sleep(ctx, alertsEvery) {
-			return
-		}
-	}
+	a.mu.Lock()
+	a.at, a.active, a.silences, a.err = time.Now(), active, silences, err
+	a.mu.Unlock()
+	return alertsEvery
 }
 
 // alertsPart is the part of a page about the alerts of its cluster.

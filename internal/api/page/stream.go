@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
@@ -82,7 +83,9 @@ func (p *pages) stream(w http.ResponseWriter, r *http.Request, names []string, r
 		var asking sync.WaitGroup
 		defer asking.Wait()
 		defer cancel()
-		asking.Go(func() { p.alerts.follow(ctx) })
+		if p.Alertmanager != nil {
+			background.Repeat(ctx, &asking, 0, func() time.Duration { return p.alerts.refresh(ctx) })
+		}
 		var sent []byte
 		var seen time.Time
 		for configured := p.Fleet.Names(); slices.Equal(p.Fleet.Names(), configured); {
