@@ -267,15 +267,18 @@ func figure(name string, v float64) string {
 	return seconds(v)
 }
 
-// seconds formats a time with three significant digits and a suitable unit.
+// seconds formats a time with three significant digits and a suitable unit; long times
+// in whole seconds. What is rounded to 1000 gets the next unit, or it would have an exponent.
 func seconds(s float64) string {
 	switch d := time.Duration(s * 1e9); {
 	case d < time.Microsecond:
 		return fmt.Sprintf("%d ns", d.Nanoseconds())
-	case d < time.Millisecond:
+	case s*1e6 < 999.5:
 		return fmt.Sprintf("%.3g µs", s*1e6)
-	case d < time.Second:
+	case s*1e3 < 999.5:
 		return fmt.Sprintf("%.3g ms", s*1e3)
+	case s < 999.5:
+		return fmt.Sprintf("%.3g s", s)
 	}
-	return fmt.Sprintf("%.3g s", s)
+	return fmt.Sprintf("%.0f s", s)
 }
