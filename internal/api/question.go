@@ -185,7 +185,9 @@ func about(f func(*question, *fleet.View) (any, error)) func(*question) (any, er
 
 // viewNow returns the requested cluster, from an observation that begins after the call.
 func (q *question) viewNow() (fleet.View, error) {
-	return q.seenIn(q.api.Fleet.View(q.Context(), q.cluster()))
+	view, err := q.seenIn(q.api.Fleet.View(q.Context(), q.cluster()))
+	q.seen = time.Time{} // keeps the response out of the cache: the next caller needs a new one, too
+	return view, err
 }
 
 // seenIn prepares the result of an observation for the response.

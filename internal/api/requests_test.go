@@ -255,3 +255,20 @@ func TestEventsAreListed(t *testing.T) {
 		t.Errorf("as CSV: %s", csv)
 	}
 }
+
+// TestStrictStatusIsNotCached tests that a script which decides by the status never gets the
+// response to an earlier request.
+func TestStrictStatusIsNotCached(t *testing.T) {
+	t.Parallel()
+	const path = "/api/v1/cluster/status?fail_on_unhealthy=true"
+	clusters := &stub{views: []fleet.View{seen("prod")}}
+	h := serve(t, clusters)
+	clusters.views[0].Verdict.Start = time.Now().Add(time.Hour) // a cached response would not expire
+	if code, body, _ := get(h, path); code != 200 {
+		t.Fatalf("healthy: %d %s", code, body)
+	}
+	clusters.views[0].Health.State = cluster.Unhealthy
+	if code, body, _ := get(h, path); code != 503 {
+		t.Errorf("unhealthy: %d %s", code, body)
+	}
+}
