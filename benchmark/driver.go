@@ -115,7 +115,7 @@ func (d *driver) replace(c *connection, reason error) {
 		return
 	}
 	d.countLoss(c.endpoint, reason)
-	deadline := time.Now().Add(d.patience())
+	deadline := time.Now().Add(d.reconnectTimeout())
 	for !d.ended() {
 		d.observer.observeSoon()
 		err := d.open(d.ctx, w)
@@ -143,9 +143,9 @@ func (d *driver) countLoss(endpoint string, reason error) {
 	}
 }
 
-// patience is how long a worker may be without a connection: long enough for an
+// reconnectTimeout is how long a worker may be without a connection: long enough for an
 // election, if connections follow the leader.
-func (d *driver) patience() time.Duration {
+func (d *driver) reconnectTimeout() time.Duration {
 	if d.c.EndpointMode == AllEndpoints {
 		return d.c.Cluster.DialTimeout
 	}

@@ -127,13 +127,13 @@ func withoutQuota(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) []stri
 	return labels
 }
 
-// quotaPatience is how long a run waits for quotas that are read from metrics.
-const quotaPatience = 2 * time.Second
+// quotaTimeout is how long a run waits for quotas that are read from metrics.
+const quotaTimeout = 2 * time.Second
 
 // awaitQuotas waits for the quotas that members report only in their metrics.
 // The last observation has started to read them.
 func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict, c Config) {
-	ctx, cancel := context.WithTimeout(ctx, quotaPatience)
+	ctx, cancel := context.WithTimeout(ctx, quotaTimeout)
 	defer cancel()
 	unknown := func() bool { return len(withoutQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
 	if len(c.Cluster.MetricsURLs) > 0 && unknown() {

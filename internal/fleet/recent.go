@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// patience is how long a caller of Recent waits for a new round if there is
+	// glance is how long a caller of Recent waits for a new round if there is
 	// an older one that is acceptable. After that it looks as often at the answers
 	// so far.
-	patience = 50 * time.Millisecond
+	glance = 50 * time.Millisecond
 	// badNews is the maximum age of such an older round, counted from its start.
 	// Without a quorum a round takes five seconds or more, so the newest finished
 	// one may have started twice that long ago.
@@ -72,7 +72,7 @@ func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
 	ctx, cancel := context.WithTimeout(ctx, goodNews)
 	defer cancel()
 	asked := time.Now()
-	glances := time.NewTicker(patience)
+	glances := time.NewTicker(glance)
 	defer glances.Stop()
 	for shared := true; ; {
 		select {
@@ -105,7 +105,7 @@ func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
 func (m *monitor) soFar() (View, bool) {
 	m.recent.mu.Lock()
 	defer m.recent.mu.Unlock()
-	if time.Since(m.recent.looked) >= patience/2 {
+	if time.Since(m.recent.looked) >= glance/2 {
 		m.recent.looked, m.recent.sofar = time.Now(), nil
 		if r, ok := m.observer.SoFar(); ok {
 			v := m.view(r.Verdict)
@@ -217,9 +217,9 @@ func (f *Fleet) History(name string, since time.Time) ([]store.Point, error) {
 	return from(f, name, func(m *monitor) []store.Point { return m.store.Points(since) })
 }
 
-// patienceWithArchive is the wait before asking an archive again that did not
+// archiveRetry is the wait before asking an archive again that did not
 // answer.
-const patienceWithArchive = 2 * time.Second
+const archiveRetry = 2 * time.Second
 
 // refill loads the points of earlier processes into memory, as soon as the
 // archive returns them.
@@ -240,7 +240,7 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 			return
 		}
 		m.log.Debug("no history of earlier processes yet", "err", err)
-		if !etcd.Sleep(ctx, patienceWithArchive) {
+		if !etcd.Sleep(ctx, archiveRetry) {
 			return
 		}
 	}

@@ -98,7 +98,7 @@ func (c *Observer) hashTargets(leader cluster.ID) []hashTarget {
 
 // hash also reports whether the member took too long.
 func (c *Observer) hash(ctx context.Context, t hashTarget, revision int64) (h cluster.Hash, slow bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.opts.hashPatience)
+	ctx, cancel := context.WithTimeout(ctx, c.opts.hashTimeout)
 	defer cancel()
 	h, err = t.HashKV(ctx, revision)
 	return h, ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded, err

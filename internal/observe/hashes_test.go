@@ -62,7 +62,7 @@ func TestHashesOneByOne(t *testing.T) {
 		{"compacted meanwhile", [3]func(context.Context) error{soon, soon, compacted}, []int{1, 2}, 1, true},
 	} {
 		f := fake.New(t, 3)
-		c := watch(t, f.Endpoints(), func(o *Options) { o.hashPatience = time.Second })
+		c := watch(t, f.Endpoints(), func(o *Options) { o.hashTimeout = time.Second })
 		v := wantHealthy(t, c, 3)
 		var h hashed
 		for i, do := range test.do {

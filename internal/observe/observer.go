@@ -39,9 +39,9 @@ type Options struct {
 	LinearizableTimeout time.Duration // of the linearizable read; default 5 s
 	MaxMembers          int           // that are kept from a member list; default 200
 
-	resolver     *net.Resolver // nil means the system's; tests set their own
-	control      etcd.Control  // see etcd.Options
-	hashPatience time.Duration // default maxHashTime; tests set less
+	resolver    *net.Resolver // nil means the system's; tests set their own
+	control     etcd.Control  // see etcd.Options
+	hashTimeout time.Duration // default maxHashTime; tests set less
 }
 
 // Round is the result of one round of questions: the answers and the verdict.
@@ -90,7 +90,7 @@ func New(o Options) (*Observer, error) {
 	o.LocalTimeout = cmp.Or(o.LocalTimeout, etcd.LocalTimeout)
 	o.LinearizableTimeout = cmp.Or(o.LinearizableTimeout, etcd.LinearizableTimeout)
 	o.MaxMembers = cmp.Or(o.MaxMembers, maxMembers)
-	o.hashPatience = cmp.Or(o.hashPatience, maxHashTime)
+	o.hashTimeout = cmp.Or(o.hashTimeout, maxHashTime)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	dialer, err := etcd.NewDialer(etcd.Options{
 		Cluster: o.Cluster, Logger: o.Logger, Resolver: o.resolver, Control: o.control,

@@ -73,15 +73,15 @@ func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResour
 	return copied, nil
 }
 
-// patience is how long a refused list may still be a mistake of an API server that is
+// startGrace is how long a refused list may still be a mistake of an API server that is
 // starting.
-const patience = time.Minute
+const startGrace = time.Minute
 
 // complete reports whether the copy has all objects. Namespaces that we may not read count
 // as empty, unless we could read them before.
 func (o *objects) complete() bool {
 	for i, informer := range o.informers {
-		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.began) < patience) {
+		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.began) < startGrace) {
 			return false
 		}
 	}

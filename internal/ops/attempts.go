@@ -27,7 +27,7 @@ func (c *Cluster) Forget(ctx context.Context) error {
 	if _, err := c.Look(ctx); err != nil {
 		return err
 	}
-	return c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		if _, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(attemptsKey)}); err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (c *Cluster) remember(ctx context.Context, list []Attempt) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	keep := ""
 	err = c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {

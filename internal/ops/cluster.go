@@ -340,7 +340,7 @@ func (c *Cluster) disarm(ctx context.Context, a cluster.Alarm) error {
 	if !known {
 		return fmt.Errorf("there is no alarm %q", a.Type)
 	}
-	return c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Maintenance.Alarm(ctx, &pb.AlarmRequest{
 			Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(a.Member), Alarm: pb.AlarmType(kind),
 		})

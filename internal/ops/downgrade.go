@@ -124,7 +124,7 @@ func (f *Facts) converted(to cluster.Release) (err error) {
 }
 
 func (c *Cluster) enableDowngrade(ctx context.Context, to cluster.Release) error {
-	err := c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	err := c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Maintenance.Downgrade(ctx, &pb.DowngradeRequest{Action: pb.DowngradeRequest_ENABLE, Version: minor(to)})
 		return err
 	})

@@ -25,7 +25,7 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	if !p.Membership() || len(r.result.Steps) == 0 {
 		return err // nothing was changed
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockPatience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockTimeout)
 	defer cancel()
 	f, looked := r.hands.look(ctx)
 	if looked != nil || f.unsound() != nil {

@@ -29,9 +29,9 @@ const (
 	lockRole = "etcd-monitor-operation "
 )
 
-// lockPatience is the timeout for taking or releasing the lock. It allows for
+// lockTimeout is the timeout for taking or releasing the lock. It allows for
 // elections.
-const lockPatience = 20 * time.Second
+const lockTimeout = 20 * time.Second
 
 // Holder identifies the operation that holds the lock of a cluster.
 type Holder struct {
@@ -85,7 +85,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (held, error) {
 		return nil, err
 	}
 	l := &lock{c: c, text: string(text)}
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	err = c.insist(ctx, l.put)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // so there is no lock to release
@@ -149,7 +149,7 @@ func (c *Cluster) holders(ctx context.Context) ([]string, error) {
 
 // unlock removes the lock with that text, whether it is a key or a role.
 func (c *Cluster) unlock(ctx context.Context, text string) error {
-	return c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Txn(ctx).
 			If(clientv3.Compare(clientv3.Value(lockKey), "=", text)).
 			Then(clientv3.OpDelete(lockKey)).
@@ -181,7 +181,7 @@ func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 // Unlock releases the locks of these holders, as returned by Holders. Another
 // operation that has started since keeps its lock.
 func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	texts, err := c.holders(ctx)
 	if err != nil {

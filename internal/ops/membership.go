@@ -18,7 +18,7 @@ import (
 // If another tool promotes or removes the member, the key remains.
 const namePrefix = "/etcd-monitor/members/"
 
-// unsteady explains why etcd still rejected a change after lockPatience. It counts only
+// unsteady explains why etcd still rejected a change after lockTimeout. It counts only
 // connections that have lasted for 5 seconds, as seen by the member that is asked.
 func unsteady(err error) error {
 	if errors.Is(err, rpctypes.ErrUnhealthy) {
@@ -28,7 +28,7 @@ func unsteady(err error) error {
 }
 
 func (c *Cluster) removeMember(ctx context.Context, id cluster.ID) error {
-	err := c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	err := c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Cluster.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: uint64(id)})
 		return err
 	})
@@ -40,7 +40,7 @@ func (c *Cluster) removeMember(ctx context.Context, id cluster.ID) error {
 }
 
 func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string) (cluster.ID, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	var id cluster.ID
 	err := c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {
@@ -83,7 +83,7 @@ func (c *Cluster) promote(ctx context.Context, id cluster.ID) error {
 }
 
 func (c *Cluster) updateMember(ctx context.Context, id cluster.ID, peerURLs []string) error {
-	return c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Cluster.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: uint64(id), PeerURLs: peerURLs})
 		return err
 	})

@@ -17,7 +17,7 @@ import (
 
 // notes returns the texts in a key, and in the names of the roles that begin with role.
 func (c *Cluster) notes(ctx context.Context, key, role string) (texts []string, err error) {
-	err = c.within(ctx, lockPatience, func(ctx context.Context, conn *etcd.Conn) error {
+	err = c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		texts = nil
 		kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
 		if err != nil {

@@ -14,9 +14,9 @@ const (
 	// pace is how often a cluster is observed while a page shows it. If a
 	// connection to the cluster breaks, it is observed at once.
 	pace = 2 * time.Second
-	// patience is how long a page waits for a round before it shows the members
+	// roundWait is how long a page waits for a round before it shows the members
 	// that have not responded as failed. The round continues without the page.
-	patience = 3 * time.Second
+	roundWait = 3 * time.Second
 	// glance is how long a page waits for a round before it shows what is already
 	// certain: a refused connection is known at once, but the round takes two
 	// more seconds to find out what that means for the quorum.
@@ -94,13 +94,13 @@ func (l *live) follow(ctx context.Context, name string, w *watch, start time.Dur
 	}
 }
 
-// ask publishes the result of a round, or what is known once patience has run out.
+// ask publishes the result of a round, or what is known once roundWait has run out.
 // If the round takes longer than a glance, what is already certain is published first.
 func (l *live) ask(ctx context.Context, name string, w *watch) {
 	// No deadline: it would apply to the round, which others share.
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(patience, cancel).Stop()
+	defer time.AfterFunc(roundWait, cancel).Stop()
 	over := make(chan *fleet.View, 1)
 	go func() { // over is awaited below
 		view, err := l.fleet.View(asking, name)

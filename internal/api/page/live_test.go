@@ -137,8 +137,8 @@ func TestViewsBeforeTheEndOfARound(t *testing.T) {
 		after time.Duration
 	}{
 		"certain":       {viewOf(1), glance},
-		"not known":     {&fleet.View{Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, patience},
-		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence / 2}}}}}, patience},
+		"not known":     {&fleet.View{Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
+		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence / 2}}}}}, roundWait},
 		"gone":          {&fleet.View{Health: cluster.Health{Reasons: []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, glance},
 		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence}}}}}, glance},
 	} {

@@ -58,7 +58,7 @@ func Run(ctx context.Context, look func(context.Context) []diagnose.Report) erro
 		case event := <-screen.EventQ():
 			switch e := event.(type) {
 			case *tcell.EventKey:
-				model, goOn = model.Press(cmp.Or(keys[e.Key()], letters[e.Str()]))
+				model, goOn = model.Press(cmp.Or(keystrokes[e.Key()], letters[e.Str()]))
 			case *tcell.EventResize:
 				screen.Sync()
 			}
@@ -69,7 +69,7 @@ func Run(ctx context.Context, look func(context.Context) []diagnose.Report) erro
 
 // keys and letters have the actions of keys.
 var (
-	keys = map[tcell.Key]Key{
+	keystrokes = map[tcell.Key]Key{
 		tcell.KeyCtrlC: Quit, tcell.KeyUp: Up, tcell.KeyDown: Down, tcell.KeyEnter: Open, tcell.KeyRight: Open,
 		tcell.KeyEscape: Back, tcell.KeyLeft: Back, tcell.KeyBackspace: Back,
 	}
