@@ -25,12 +25,18 @@ func (o Overrides) env(name string) (string, bool) {
 	return v, ok && v != ""
 }
 
-// resolve gives every key its value: that of the source with the highest precedence. Until then, the
-// settings are those of the file.
+// resolve gives every key its value. Until then, the settings are those of the file.
 func (d *document) resolve(o Overrides) {
 	if one, ok := d.sections["etcd"]; ok && d.many() {
 		d.fail(one, "etcd", `use either "etcd" or "clusters", not both (clusters is set %s)`, d.sections["clusters"].at())
 	}
+	d.dropDisabledTLS()
+	d.merge(o)
+	d.derive()
+}
+
+// dropDisabledTLS ignores what the file sets for a cluster whose TLS it turns off.
+func (d *document) dropDisabledTLS() {
 	for _, c := range d.clusterPaths() {
 		for _, name := range tlsKeys {
 			if d.settings[c+".tls.enabled"].value == false {
@@ -38,6 +44,11 @@ func (d *document) resolve(o Overrides) {
 			}
 		}
 	}
+}
+
+// merge gives each key the value of the source with the highest precedence. No key depends on
+// the result for another.
+func (d *document) merge(o Overrides) {
 	for _, k := range keys {
 		text, origin := d.outside(k, o)
 		switch {
@@ -47,6 +58,10 @@ func (d *document) resolve(o Overrides) {
 			d.set(k, text, origin)
 		}
 	}
+}
+
+// derive decides what depends on several merged keys: alternatives, and defaults.
+func (d *document) derive() {
 	for _, c := range d.clusterPaths() {
 		d.exclusive(c+".endpoints", c+".dns_srv", c+".file")
 		d.impliedTLS(c + ".tls.")
@@ -82,13 +97,18 @@ func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
 	}
 	login, _ := o.env("ETCDCTL_USER")
 	user, password, both := strings.Cut(login, ":")
-	switch from := d.settings["etcd.auth.username"].origin.Source; { // which comes first in the table
-	case k.path == "etcd.auth.password" && both && from == Etcdctl:
-		return password, "ETCDCTL_USER"
-	case !ok, k.path == "etcd.auth.password" && from == Default: // without a user, it is not meant for us
+	switch k.path {
+	case "etcd.auth.username":
+		text = user
+	case "etcd.auth.password":
+		_, from := d.outside(keys[slices.IndexFunc(keys, func(k *key) bool { return k.path == "etcd.auth.username" })], o)
+		if both && from.Source == Etcdctl {
+			return password, "ETCDCTL_USER"
+		}
+		ok = ok && from.Source > Default // without a user, it is not meant for us
+	}
+	if !ok {
 		return "", ""
-	case k.path == "etcd.auth.username":
-		return user, k.etcdctl
 	}
 	return text, k.etcdctl
 }
