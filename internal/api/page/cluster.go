@@ -272,10 +272,7 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 		most = used
 		f.Bar, f.Used = true, min(int(math.Ceil(100*used)), 100)
 		f.Value = percent(used)
-		when := fullWhen(size, quota.Bytes, view.Growth, m.ID, now)
-		if m.Alarms["NOSPACE"] {
-			when = "full"
-		}
+		when := fullWhen(size, quota.Bytes, view.Growth, m, now)
 		f.Note = "of " + cluster.Bytes(quota.Bytes) + ", " + when
 		f.State = databaseState(view.Health, m.Label)
 	}
@@ -305,10 +302,10 @@ const farAhead = 5 * 365 * 24 * time.Hour
 
 // fullWhen says when a database will reach its quota, and how long its growth was observed:
 // after a few minutes that may have been a burst.
-func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, id cluster.ID, now time.Time) string {
-	g, ok := growth[id]
+func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m *cluster.Member, now time.Time) string {
+	g, ok := growth[m.ID]
 	switch left := cluster.SecondsToQuota(size, quota, g); {
-	case left <= 0:
+	case left <= 0 || m.Alarms["NOSPACE"]:
 		return "full"
 	case !ok:
 		return "growth rate not known yet"

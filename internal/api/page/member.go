@@ -129,7 +129,7 @@ func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	case math.IsInf(q.Bytes, 1):
 		g.add("Quota", "none", "")
 	default:
-		g.add("Quota", cluster.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m.ID, now))
+		g.add("Quota", cluster.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m, now))
 	}
 	if rev := m.Status.Revision; rev.OK {
 		g.add("Revision", number(rev), "")
