@@ -1,11 +1,17 @@
 package app
 
 import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,11 +57,12 @@ func TestSoakLargeFleet(t *testing.T) {
 	var all []*cost
 	for i := range 2 * len(binaries) {
 		binary, file := binaries[i/2], files[i%2]
-		c := &cost{binary: binary + " " + file[0], product: run(t, binary, "--config.file="+file[1])}
+		past, queries := pastHours(t)
+		c := &cost{binary: binary + " " + file[0], product: run(t, binary, "--config.file="+file[1], "--storage.prometheus-url="+past)}
 		all = append(all, c)
 		etcdtest.Eventually(t, 5*time.Minute, "a digest of every member", func() bool {
 			_, text, _ := (&scraped{t: t, url: c.product.url}).get("/metrics?name[]=" + read)
-			return strings.Count(text, "\n"+read+"{") == 3*clusters
+			return strings.Count(text, "\n"+read+"{") == 3*clusters && queries.Load() >= int64(10*clusters)
 		})
 	}
 	for range rounds {
@@ -82,6 +89,40 @@ func TestSoakLargeFleet(t *testing.T) {
 			median(c.took).Round(time.Millisecond), median(c.scrape).Round(time.Millisecond),
 			median(c.members).Round(time.Millisecond), median(c.rss)>>20)
 	}
+}
+
+// pastHours serves a thousand points for any cluster of fakes, like a Prometheus, so that the history in
+// memory is as full as after three hours. It counts the queries, which are ten for each cluster.
+func pastHours(t *testing.T) (url string, queries *atomic.Int64) {
+	t.Helper()
+	answer := func(kind string, members int, values string) string {
+		var all []string
+		for i := range members {
+			all = append(all, fmt.Sprintf(`{"metric":{"member":"fake-%d","member_id":"a00%[1]d"},%s}`, i, values))
+		}
+		return fmt.Sprintf(`{"status":"success","data":{"resultType":%q,"result":[%s]}}`, kind, strings.Join(all, ","))
+	}
+	answers := map[string]string{"member_info": answer("vector", 3, `"value":[0,"1"]`)}
+	for metric, most := range map[string]float64{"size_bytes": 0, "in_use_bytes": 1e8, "lag_entries": 3, "rtt_seconds": 0.005, "fsync": 0.005} {
+		var points []string
+		for i := range int64(1000) {
+			points = append(points, fmt.Sprintf(`[%d,"%.6f"]`, time.Now().Unix()-10*(1000-i), most*rand.Float64()))
+		}
+		answers[metric] = answer("matrix", 3, `"values":[`+strings.Join(points, ",")+"]")
+	}
+	queries = new(atomic.Int64)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer queries.Add(1)
+		text := answer("matrix", 0, "") // figures that never change take no memory
+		for metric, known := range answers {
+			if strings.Contains(r.FormValue("query"), metric) {
+				text = known
+			}
+		}
+		_, _ = io.WriteString(w, text)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, queries
 }
 
 func (c *cost) usage(t *testing.T) etcdtest.Usage {

@@ -30,6 +30,7 @@ type monitor struct {
 	archive   store.Archive   // nil if there is none
 	base      context.Context // for work that may outlive a caller
 	slots     chan struct{}   // limits concurrent fetches of members' metrics
+	refills   chan struct{}   // the same for history from the archive
 	size      *size           // of the whole fleet
 	turn      time.Duration   // see size.turn
 	labels    labels
@@ -60,10 +61,11 @@ type monitor struct {
 	kubernetes cluster.Opt[bool] // as in View
 }
 
-func newMonitor(base context.Context, cfg config.Cluster, keep config.History, o Options, slots chan struct{}, fleet *size) (*monitor, error) {
+func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, error) {
+	o := f.opts
 	m := &monitor{
-		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), sink: o.Sink, slots: slots, size: fleet, turn: fleet.turn(),
-		events: o.Events, keeper: o.Keeper, records: o.Records, archive: o.Archive, base: base,
+		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), sink: o.Sink, slots: f.slots, refills: f.refills, size: &f.size, turn: f.size.turn(),
+		events: o.Events, keeper: o.Keeper, records: o.Records, archive: o.Archive, base: f.base,
 		store:  store.New(store.Options{Points: keep.Points, Changes: keep.Changes}),
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}

@@ -84,13 +84,14 @@ type Probe struct {
 // cluster is closed when its last user is done. A Fleet is safe for concurrent
 // use.
 type Fleet struct {
-	opts   Options
-	slots  chan struct{}   // limits concurrent fetches of members' metrics
-	size   size            // members of all clusters together
-	base   context.Context // of all background work
-	cancel context.CancelFunc
-	ready  atomic.Bool
-	work   sync.WaitGroup // monitors that are closing, and the first round
+	opts    Options
+	slots   chan struct{}   // limits concurrent fetches of members' metrics
+	refills chan struct{}   // the same for history from the archive
+	size    size            // members of all clusters together
+	base    context.Context // of all background work
+	cancel  context.CancelFunc
+	ready   atomic.Bool
+	work    sync.WaitGroup // monitors that are closing, and the first round
 
 	applying sync.Mutex // held by Apply, so that only one runs at a time
 
@@ -116,7 +117,8 @@ func New(o Options) *Fleet {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
-		opts: o, slots: make(chan struct{}, maxFetches), base: ctx, cancel: cancel, loops: map[*monitor]*loop{},
+		opts: o, slots: make(chan struct{}, maxFetches), refills: make(chan struct{}, maxRefills),
+		base: ctx, cancel: cancel, loops: map[*monitor]*loop{},
 	}
 }
 
@@ -368,7 +370,7 @@ func (f *Fleet) Apply(s Settings) error {
 				continue
 			}
 		}
-		m, err := newMonitor(f.base, c, s.History, f.opts, f.slots, &f.size)
+		m, err := f.newMonitor(c, s.History)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("cluster %s: %w", c.Name, err))
 			continue

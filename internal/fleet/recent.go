@@ -228,10 +228,16 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 		return
 	}
 	for {
+		select {
+		case m.refills <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
 		now := time.Now()
 		past, err := m.archive.Past(ctx, store.Span{
 			Cluster: m.name, From: now.Add(-time.Duration(m.store.Room()) * interval), To: now, Step: interval, Aggregate: store.Worst,
 		})
+		<-m.refills
 		if err == nil {
 			if !past.Partial { // otherwise the gaps would stay, and requests would not reach the archive
 				m.store.Refill(store.PointsOf(past.Rows))

@@ -2,9 +2,13 @@ package fleet
 
 import (
 	"context"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -25,10 +29,40 @@ func (p partly) Past(_ context.Context, s store.Span) (store.Past, error) {
 func TestRefillIsComplete(t *testing.T) {
 	t.Parallel()
 	for _, partial := range []bool{false, true} {
-		m := &monitor{archive: partly{partial: partial}, store: store.New(store.Options{})}
+		m := &monitor{archive: partly{partial: partial}, store: store.New(store.Options{}), refills: make(chan struct{}, 1)}
 		m.refill(t.Context(), time.Second)
 		if n := len(m.store.Points(time.Time{})); n == 0 != partial {
 			t.Errorf("partial %v: %d points", partial, n)
 		}
 	}
+}
+
+// slowArchive takes a second for each answer.
+type slowArchive struct{ partly }
+
+func (a slowArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	<-time.After(time.Second)
+	return a.partly.Past(ctx, s)
+}
+
+// Hundreds of clusters that load their history at once would need hundreds of megabytes.
+func TestRefillsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := New(Options{Archive: slowArchive{}})
+		defer f.Stop()
+		began := time.Now()
+		var wg sync.WaitGroup
+		for range 5 * maxRefills {
+			m, err := f.newMonitor(config.Cluster{Endpoints: []string{"http://127.0.0.1:1"}}, config.History{})
+			etcdtest.OK(t, err)
+			wg.Go(func() {
+				defer m.close()
+				m.refill(t.Context(), time.Second)
+			})
+		}
+		wg.Wait()
+		if took := time.Since(began); took != 5*time.Second {
+			t.Errorf("all have their history after %v, want five turns of a second", took)
+		}
+	})
 }

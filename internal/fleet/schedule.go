@@ -27,6 +27,9 @@ const (
 	// maxFetches is how many members' metrics are fetched concurrently for
 	// digests.
 	maxFetches = 8
+	// maxRefills is how many clusters load their history concurrently. Each takes megabytes
+	// meanwhile, and ten queries if it is in a Prometheus.
+	maxRefills = 2
 )
 
 // run monitors the cluster until ctx ends. It starts a round at its turn, whenever there was
