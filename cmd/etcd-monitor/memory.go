@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"log/slog"
 	"math"
 	"runtime"
 	"runtime/debug"
@@ -26,5 +27,16 @@ func returnMemory(ctx context.Context) {
 			most = lowest
 		}
 		lowest = math.MaxInt
+	}
+}
+
+// returnCode releases the pages of the executable until ctx ends: after the startup, when all
+// periodic work has run once, and then every minute. A TLS handshake alone leaves 2 MiB behind.
+func returnCode(ctx context.Context, log *slog.Logger) {
+	for pause := 15 * time.Second; etcd.Sleep(ctx, pause); pause = time.Minute {
+		if _, err := releaseStartupMemory(); err != nil {
+			log.Debug("cannot release startup memory", "err", err)
+			return
+		}
 	}
 }

@@ -29,9 +29,6 @@ import (
 
 const defaultListen = ":8080"
 
-// startupTime is the time after which all periodic work has run at least once.
-const startupTime = 15 * time.Second
-
 // serveFlags are the flags of serve.
 type serveFlags struct {
 	settings   *settings
@@ -105,12 +102,6 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 		log.Info("listening", "address", addr.String())
 	}
 	twwidth.SetCacheCapacity(0) // only the tables of ctl need it, and it takes half a megabyte
-	started := time.AfterFunc(startupTime, func() {
-		if _, err := releaseStartupMemory(); err != nil {
-			log.Debug("cannot release startup memory", "err", err)
-		}
-	})
-	defer started.Stop()
 	if err := runReloading(ctx, a, log, hangups); err != nil {
 		return err
 	}
@@ -148,6 +139,7 @@ func runReloading(ctx context.Context, a *app.App, log *slog.Logger, hangups <-c
 	defer cancel()
 	collectGarbage(ctx, &background, time.Second, a.Requests)
 	background.Go(func() { returnMemory(ctx) })
+	background.Go(func() { returnCode(ctx, log) })
 	background.Go(func() {
 		for {
 			select {

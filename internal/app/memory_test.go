@@ -39,10 +39,10 @@ var features = []struct {
 
 // ran has the measurements of an exporter under scrapes.
 type ran struct {
-	rss      int64         // at the end, in bytes
-	cpu      time.Duration // used during that time
-	etcd     time.Duration // used by its members' processes, if they have any
-	response int           // bytes of an exposition, compressed
+	rss, most int64         // bytes after a scrape, in the second half of the time: the median and the highest
+	cpu       time.Duration // used during that time
+	etcd      time.Duration // used by its members' processes, if they have any
+	response  int           // bytes of an exposition, compressed
 }
 
 // soak scrapes an exporter every ten seconds for the given time.
@@ -53,15 +53,18 @@ func soak(t *testing.T, p product, length time.Duration, etcd func() time.Durati
 	etcdtest.OK(t, err)
 	members := etcd()
 	var r ran
+	var rss []int64
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()
 	for end := time.Now().Add(length); time.Now().Before(end); {
 		<-tick.C
 		r.response = len(p.scrape(t))
+		rss = append(rss, usage(t, p.pid).RSS)
 	}
 	after, err := etcdtest.UsageOf(p.pid)
 	etcdtest.OK(t, err)
-	r.rss, r.cpu, r.etcd = after.RSS, after.CPU-before.CPU, etcd()-members
+	r.rss, r.most = median(rss[len(rss)/2:]), slices.Max(rss[len(rss)/2:])
+	r.cpu, r.etcd = after.CPU-before.CPU, etcd()-members
 	return r
 }
 
@@ -103,8 +106,8 @@ func TestSoakMemory(t *testing.T) {
 	var table strings.Builder
 	row := func(members int, r []ran) {
 		for i, f := range features {
-			fmt.Fprintf(&table, "%3d members, %-30s %5.1f MiB resident, %.2f %% of a core, exposition of %d KiB", members, f.name,
-				float64(r[i].rss)/(1<<20), percent(r[i].cpu), r[i].response>>10)
+			fmt.Fprintf(&table, "%3d members, %-30s %5.1f MiB resident (at most %.1f), %.2f %% of a core, exposition of %d KiB", members, f.name,
+				float64(r[i].rss)/(1<<20), float64(r[i].most)/(1<<20), percent(r[i].cpu), r[i].response>>10)
 			if r[i].etcd > 0 {
 				fmt.Fprintf(&table, ", %.3f %% of a core in each member beyond %.3f", percent(r[i].etcd-unwatched)/3, percent(unwatched)/3)
 			}
@@ -117,12 +120,8 @@ func TestSoakMemory(t *testing.T) {
 
 	const all = 2 // the defaults
 	for i, r := range three[all:] {
-		most := int64(30) // MiB; more than half are pages of the program file
-		if features[all+i].tls {
-			most = 33
-		}
-		if rss := r.rss >> 20; rss > most {
-			t.Errorf("%d MiB with three members, want at most %d: %s", rss, most, features[all+i].name)
+		if r.rss > 30<<20 { // more than half are pages of the program file
+			t.Errorf("%d KiB with three members, want at most 30 MiB: %s", r.rss>>10, features[all+i].name)
 		}
 	}
 	if rss := many[all].rss >> 20; rss > 64 {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/gzip"
 )
@@ -17,6 +18,9 @@ var compressors = sync.Pool{New: func() any {
 	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
 	return z
 }}
+
+// spare is used first. With only the pool, every core that served a scrape would keep a compressor.
+var spare atomic.Pointer[gzip.Writer]
 
 // Coding says how the response to r may be compressed. It returns the value for the
 // header Content-Encoding and a function that returns a compressing writer; "" and nil
@@ -37,13 +41,20 @@ func Coding(r *http.Request) (name string, compress func(io.Writer) io.WriteClos
 type compressor struct{ *gzip.Writer }
 
 func newCompressor(w io.Writer) io.WriteCloser {
-	z := compressors.Get().(*gzip.Writer)
+	z := spare.Swap(nil)
+	if z == nil {
+		z = compressors.Get().(*gzip.Writer)
+	}
 	z.Reset(w)
 	return compressor{z}
 }
 
 // Close implements io.Closer.
 func (c compressor) Close() error {
-	defer compressors.Put(c.Writer)
-	return c.Writer.Close()
+	err := c.Writer.Close()
+	c.Reset(nil) // it must not keep the response
+	if !spare.CompareAndSwap(nil, c.Writer) {
+		compressors.Put(c.Writer)
+	}
+	return err
 }
