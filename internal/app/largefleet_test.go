@@ -18,76 +18,56 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
-// cost has repeated measurements of one exporter.
-type cost struct {
-	binary   string
-	product  product
-	took     []time.Duration // of a scrape
-	scrape   []time.Duration // CPU of a scrape, including concurrent background work
-	members  []time.Duration // CPU of the simulated members during a scrape
-	interval []time.Duration // CPU of a metrics interval without a scrape
-	rss      []int64         // bytes
-}
-
 // TestSoakLargeFleet prints the resource usage of one exporter for 334 clusters of three
-// members, without TLS and with client certificates. The members are fakes in this process; the
-// exporter is the real binary with default settings.
+// members, with client certificates and without TLS, for ten minutes each. The members are fakes in
+// this process; the exporter is the real binary with default settings and a full history.
 //
 // ETCD_MONITOR_BINARIES names other binaries to measure instead, separated like the
-// directories in PATH. They take turns, so that other load on the machine affects them
-// equally. ETCD_MONITOR_FLEET overrides the number of clusters. The exporter itself reads
-// ETCD_MONITOR_METRICS_INTERVAL: increase it if the machine cannot keep up with 10 s. The work
-// per interval stays the same.
+// directories in PATH. ETCD_MONITOR_FLEET overrides the number of clusters.
 func TestSoakLargeFleet(t *testing.T) {
-	_ = soakLength(t)
-	const read = "etcd_monitor_member_digest_timestamp_seconds"
-	clusters, interval, rounds := 334, 10*time.Second, 3
+	length, clusters := soakLength(t), 334
 	if n, err := strconv.Atoi(os.Getenv("ETCD_MONITOR_FLEET")); err == nil {
 		clusters = n
-	}
-	if d, err := time.ParseDuration(os.Getenv("ETCD_MONITOR_METRICS_INTERVAL")); err == nil {
-		interval = d
 	}
 	binaries := filepath.SplitList(os.Getenv("ETCD_MONITOR_BINARIES"))
 	if len(binaries) == 0 {
 		binaries = []string{build(t)}
 	}
 	secured, plain := fakeFleet(t, clusters), fakeFleet(t, clusters)
-	files := [][2]string{{"without TLS", fleetFile(t, plain)}, {"with TLS", fleetFile(t, secured, secure(t, secured))}}
-	var all []*cost
-	for i := range 2 * len(binaries) {
-		binary, file := binaries[i/2], files[i%2]
-		past, queries := pastHours(t)
-		c := &cost{binary: binary + " " + file[0], product: run(t, binary, "--config.file="+file[1], "--storage.prometheus-url="+past)}
-		all = append(all, c)
-		etcdtest.Eventually(t, 5*time.Minute, "a digest of every member", func() bool {
-			_, text, _ := (&scraped{t: t, url: c.product.url}).get("/metrics?name[]=" + read)
-			return strings.Count(text, "\n"+read+"{") == 3*clusters && queries.Load() >= int64(10*clusters)
-		})
-	}
-	for range rounds {
-		before := make([]etcdtest.Usage, len(all))
-		for i, c := range all {
-			before[i] = c.usage(t)
-		}
-		<-time.After(interval)
-		for i, c := range all {
-			c.interval = append(c.interval, c.usage(t).CPU-before[i].CPU)
-		}
-		for _, c := range all {
-			before, members, start := c.usage(t), usage(t, os.Getpid()).CPU, time.Now()
-			c.product.scrape(t)
-			c.took = append(c.took, time.Since(start))
-			after := c.usage(t)
-			c.scrape, c.rss = append(c.scrape, after.CPU-before.CPU), append(c.rss, after.RSS)
-			c.members = append(c.members, usage(t, os.Getpid()).CPU-members)
+	for _, file := range [][2]string{{"tls", fleetFile(t, secured, secure(t, secured))}, {"plain", fleetFile(t, plain)}} {
+		for _, binary := range binaries {
+			t.Run(file[0]+"/"+filepath.Base(binary), func(t *testing.T) { measureFleet(t, binary, file[1], clusters, length) })
 		}
 	}
-	for _, c := range all {
-		t.Logf("%s, %d members: %v of CPU in %v without a scrape; a scrape takes %v and %v of CPU, and %v of CPU of the simulated members; %d MiB resident",
-			c.binary, 3*clusters, median(c.interval).Round(time.Millisecond), interval,
-			median(c.took).Round(time.Millisecond), median(c.scrape).Round(time.Millisecond),
-			median(c.members).Round(time.Millisecond), median(c.rss)>>20)
+}
+
+func measureFleet(t *testing.T, binary, file string, clusters int, length time.Duration) {
+	t.Helper()
+	const read, interval = "etcd_monitor_member_digest_timestamp_seconds", 10 * time.Second
+	past, queries := pastHours(t)
+	p := run(t, binary, "--config.file="+file, "--storage.prometheus-url="+past)
+	etcdtest.Eventually(t, 5*time.Minute, "the history of every cluster", func() bool { return queries.Load() >= int64(10*clusters) })
+	etcdtest.Eventually(t, 5*time.Minute, "a digest of every member", func() bool {
+		_, text, _ := (&scraped{t: t, url: p.url}).get("/metrics?name[]=" + read)
+		return strings.Count(text, "\n"+read+"{") == 3*clusters
+	})
+	var between, took, scrape, members []time.Duration
+	var rss []int64
+	for range max(length/interval, 1) {
+		idle := usage(t, p.pid)
+		letPass(t, interval)
+		before, fakes, start := usage(t, p.pid), usage(t, os.Getpid()), time.Now()
+		p.scrape(t)
+		took = append(took, time.Since(start))
+		after := usage(t, p.pid)
+		between, scrape = append(between, before.CPU-idle.CPU), append(scrape, after.CPU-before.CPU)
+		members, rss = append(members, usage(t, os.Getpid()).CPU-fakes.CPU), append(rss, after.RSS)
+	}
+	t.Logf("%d members: %.1f %% of a core between scrapes; a scrape takes %.2f s, %.2f s of CPU, and %.2f s of CPU of the simulated members; %d MiB resident, at most %d",
+		3*clusters, 100*median(between).Seconds()/interval.Seconds(), median(took).Seconds(), median(scrape).Seconds(), median(members).Seconds(),
+		median(rss)>>20, slices.Max(rss)>>20)
+	if clusters <= 334 && median(rss) > 200e6 {
+		t.Errorf("%d MB, want at most 200", median(rss)/1e6)
 	}
 }
 
@@ -123,11 +103,6 @@ func pastHours(t *testing.T) (url string, queries *atomic.Int64) {
 	}))
 	t.Cleanup(server.Close)
 	return server.URL, queries
-}
-
-func (c *cost) usage(t *testing.T) etcdtest.Usage {
-	t.Helper()
-	return usage(t, c.product.pid)
 }
 
 func usage(t *testing.T, pid int) etcdtest.Usage {

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -90,9 +92,10 @@ func sniff(b []byte) error {
 
 // Write implements net.Conn. It holds back the headers of a call until the next
 // write, which is the message that follows at once. net/http flushes each of them,
-// and the member would wake up twice for every call.
+// and the member would wake up twice for every call. It also holds back a few window updates,
+// which net/http sends for every 4 KiB of metrics.
 func (w *watched) Write(b []byte) (int, error) {
-	if opensCall(b) {
+	if opensCall(b) || len(w.held)+len(b) <= maxHeld && smallUpdates(b) {
 		w.held = append(w.held, b...)
 		return len(b), nil
 	}
@@ -116,6 +119,21 @@ func opensCall(b []byte) bool {
 	const frameHeader, headers, endStream, endHeaders = 9, 1, 1, 4
 	return len(b) >= frameHeader && b[3] == headers && b[4]&(endStream|endHeaders) == endHeaders &&
 		len(b) == frameHeader+int(b[0])<<16+int(b[1])<<8+int(b[2])
+}
+
+// maxHeld is the size of 16 window updates. They are worth at most 512 KiB, and net/http gives each
+// call a window of 4 MiB, so a member never waits for them.
+const maxHeld = 16 * 13
+
+// smallUpdates reports whether b has only WINDOW_UPDATE frames of at most 32 KiB each. They may
+// arrive after their call has ended (RFC 9113, 6.9).
+func smallUpdates(b []byte) bool {
+	for frame := range slices.Chunk(b, 13) {
+		if len(frame) < 13 || string(frame[:5]) != "\x00\x00\x04\x08\x00" || binary.BigEndian.Uint32(frame[9:]) > 32<<10 {
+			return false
+		}
+	}
+	return true
 }
 
 // watch makes the link follow what happens to the connection.

@@ -10,7 +10,7 @@ import (
 // would read half of the next record together with one of 16 KB.
 type records struct {
 	net.Conn
-	head [512]byte // read ahead, so that small records take one call
+	head [512]byte // read ahead, so that a record takes one call
 	from int       // the part of head that was not returned yet
 	fill int
 	left int // remaining bytes of the current record
@@ -33,14 +33,14 @@ func (r *records) Read(p []byte) (int, error) {
 		}
 		r.left = recordHeader + int(binary.BigEndian.Uint16(r.head[r.from+recordHeader-2:]))
 	}
-	p = p[:min(len(p), r.left)]
 	var n int
 	var err error
 	if r.from < r.fill {
-		n = copy(p, r.head[r.from:r.fill])
+		n = copy(p[:min(len(p), r.left)], r.head[r.from:r.fill])
 		r.from += n
-	} else {
-		n, err = r.Conn.Read(p)
+	} else if n, err = r.Conn.Read(p[:min(len(p), r.left+len(r.head))]); n > r.left {
+		r.from, r.fill = 0, copy(r.head[:], p[r.left:n])
+		n = r.left
 	}
 	r.left -= n
 	return n, err

@@ -9,7 +9,7 @@ import (
 const (
 	// abreast is how many clusters are asked at the same moment. Hundreds would wait for each
 	// other's CPU: that counts as the latency of their members, and each takes memory meanwhile.
-	abreast = 16
+	abreast = 40
 	// roundPace is a little more than the CPU time of a round, and connectPace than that of a
 	// first one, with TLS handshakes.
 	roundPace   = 2 * time.Millisecond

@@ -93,6 +93,20 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 	return time.Until(began.Add(interval))
 }
 
+// point takes a point of history, and starts the checks that are rarely due.
+func (m *monitor) point(ctx context.Context, interval time.Duration) {
+	m.observeUnlessRecent(ctx, interval/pointAge)
+	disks, _ := m.readings.since(time.Now().Add(-2 * interval))
+	if p, ok := m.store.Point(disks); ok && m.keeper != nil {
+		m.keeper.Point(m.name, m.labels.all(), interval, p)
+	}
+	m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
+	m.observer.RefreshCertificates()
+	m.observer.RefreshAdvertised()
+	latest, _ := m.store.Latest()
+	m.view(latest) // notices since when there are problems
+}
+
 // tick makes the scheduled rounds and takes the points, the first of each after turn.
 func (m *monitor) tick(ctx context.Context, w Watch, turn time.Duration) {
 	first := time.Now().Add(turn)
@@ -106,15 +120,9 @@ func (m *monitor) tick(ctx context.Context, w Watch, turn time.Duration) {
 			return
 		case <-point.C:
 			point.Reset(w.MetricsInterval - time.Since(first)%w.MetricsInterval)
-			m.observeUnlessRecent(ctx, w.MetricsInterval/pointAge)
-			disks, _ := m.readings.since(time.Now().Add(-2 * w.MetricsInterval))
-			if p, ok := m.store.Point(disks); ok && m.keeper != nil {
-				m.keeper.Point(m.name, m.labels.all(), w.MetricsInterval, p)
-			}
-			m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
-			m.observer.RefreshCertificates()
-			m.observer.RefreshAdvertised()
-			m.newest() // notices since when there are problems
+			var wg sync.WaitGroup // this goroutine would keep the large stack that a point needs
+			wg.Go(func() { m.point(ctx, w.MetricsInterval) })
+			wg.Wait()
 		case <-health.C:
 			health.Reset(m.observeUnlessRecent(ctx, w.HealthInterval))
 		case <-m.quorum.wake:

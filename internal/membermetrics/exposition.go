@@ -42,6 +42,7 @@ type parser struct {
 	// name and natives are those of the line before: the series of a metric follow one another.
 	name    []byte
 	natives []native
+	zeros   bool   // further series of this metric with the value 0 change nothing
 	labels  labels // of the current line
 	key     []byte // of the current series
 
@@ -106,14 +107,27 @@ func (p *parser) line(l []byte) {
 	if len(l) == 0 || l[0] == '#' {
 		return
 	}
+	// etcd initially exposes hundreds of combinations of method and code with the value 0.
+	zero := bytes.HasSuffix(l, []byte(" 0"))
+	if zero && p.zeros && len(l) > len(p.name) && l[len(p.name)] == '{' && bytes.HasPrefix(l, p.name) {
+		return
+	}
 	name, _, _ := bytes.Cut(l, []byte{'{'})
 	name, _, _ = bytes.Cut(name, []byte{' '})
 	rest := l[len(name):]
 	if !bytes.Equal(name, p.name) {
 		p.name, p.natives = append(p.name[:0], name...), natives[string(name)]
 	}
+	p.zeros = zero && len(p.natives) > 0
 	for _, n := range p.natives {
-		p.take(n, rest)
+		switch {
+		case !zero || len(n.from) <= 1 && n.only[0] == "":
+			p.zeros = false
+			p.take(n, rest)
+		case len(n.from) == 0:
+			p.key = append(p.key[:0], n.name...)
+			p.value(n) // the metric exists, with the value 0
+		}
 	}
 	switch string(name) {
 	case serverIDMetric:
@@ -144,15 +158,6 @@ func quotaOf(v float64) cluster.Opt[float64] {
 }
 
 func (p *parser) take(n native, rest []byte) {
-	// etcd initially exposes hundreds of combinations of method and code with the value 0. Skip
-	// those.
-	if bytes.HasSuffix(rest, []byte(" 0")) && (len(n.from) > 1 || n.only[0] != "") {
-		if len(n.from) == 0 {
-			p.key = append(p.key[:0], n.name...)
-			p.value(n) // the metric exists, with the value 0
-		}
-		return
-	}
 	value, ok := p.parseSeries(rest)
 	if !ok || n.only[0] != "" && string(p.labels.get(n.only[0])) != n.only[1] {
 		return
@@ -243,6 +248,7 @@ func (p *parser) room() bool {
 // because it is the difference of two lines that etcd did not write at the same instant.
 func (p *parser) digest() cluster.Digest {
 	out := cluster.Digest{Truncated: p.truncated}
+	out.Values, out.Histograms = slices.Grow(out.Values, len(p.values)), slices.Grow(out.Histograms, len(p.histograms))
 	for _, v := range p.values {
 		if v.Name == "active_streams" || v.Name == "active_snapshots" || v.Name == "compact_revision" {
 			v.Value = max(v.Value, 0) // etcd reports -1 before the first compaction

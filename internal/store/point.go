@@ -25,10 +25,9 @@ func (p *Point) All() []MemberPoint {
 	return append([]MemberPoint{{Values: p.Values}}, p.Members...)
 }
 
-// growthTurns is the number of points over which the growth estimates of all
-// members are spread. With a hundred members they take a tenth of a second, and
-// ten seconds make little difference to the result.
-const growthTurns = 6
+// The growth of a member is estimated again after growthTurns points, or when one in growthShare
+// of all points is new, if that is later. It takes a millisecond, and fewer barely move a median.
+const growthTurns, growthShare = 6, 50
 
 // Point takes a point from the latest verdict and the recent disk latencies, and
 // returns it. It returns false if there has been no round since the last point.
@@ -44,8 +43,9 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.points.push(v.Start, rows)
 	m.taken++
 	var due []cluster.ID
+	turns := max(growthTurns, m.points.times.n/growthShare)
 	for i, r := range rows[1:] {
-		if s := m.seats.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%growthTurns == 0) {
+		if s := m.seats.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%turns == 0) {
 			due = append(due, r.id)
 		}
 	}
