@@ -31,7 +31,7 @@ var choices = map[string]grafanatest.Values{
 	"member":    {"cluster": {prodName}, "member": {"m0", "m1", "m2"}},
 	"benchmark": {"cluster": {prodName, fullName}},
 	// If members have no label cluster, alerts have the job instead.
-	"native": {"cluster": {"plain"}},
+	"native": {"cluster": {"kube-etcd"}},
 }
 
 // lacking has the queries that may have no results for a selection.

@@ -23,7 +23,7 @@ const screen = 900
 func TestPage(t *testing.T) {
 	wanted := pictured(t)
 	b := openBrowser(t)
-	e := etcdtest.New(t, etcdtest.Options{Proxied: true, QuotaBytes: 64 << 20, Names: []string{"etcd-a", "etcd-b", "etcd-c"}})
+	e := etcdtest.New(t, etcdtest.Options{Proxied: true, Fsync: wanted, QuotaBytes: 64 << 20, Names: []string{"etcd-a", "etcd-b", "etcd-c"}})
 	etcdtest.OK(t, e.Put(t.Context(), 100, 100_000))
 	s := start(t, nil, func(o *Options) {
 		prod := clusterAt("prod-eu", e.Endpoints())
@@ -34,6 +34,7 @@ func TestPage(t *testing.T) {
 		o.Clusters = []config.Cluster{prod, clusterAt("edge", []string{"http://127.0.0.1:1"})}
 		o.Watch.HealthInterval, o.Watch.MetricsInterval = time.Second, time.Second
 		o.Watch.Digest, o.Watch.Probe.Enabled = true, true
+		o.History.Points = 4000 // more than an hour
 	})
 
 	charts := s.url + "/clusters/prod-eu?last=" + anHour(t, e, wanted)
@@ -57,7 +58,7 @@ func TestPage(t *testing.T) {
 	b.accessible("a partition")
 	linger(t)
 	b.picture("page-partition", screen)
-	b.picture("page-fault", 390) // for the README
+	b.picture("page-fault", eval[int](b, "Math.ceil(document.querySelector('.reasons').getBoundingClientRect().bottom)")+12) // for the README
 	e.Heal()
 	b.await(".summary", "There is a quorum, and every member answers.")
 
@@ -72,6 +73,7 @@ func TestPage(t *testing.T) {
 	b.await(".summary", "The quorum is lost")
 	b.await(".next", "until one more voting member is back.")
 	b.accessible("a lost quorum")
+	linger(t)
 	b.picture("page-lost-quorum", screen)
 	etcdtest.OK(t, second.Launch())
 	etcdtest.OK(t, leader.Restart(t.Context()))

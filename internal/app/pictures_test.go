@@ -26,7 +26,7 @@ func TestDashboardPictures(t *testing.T) {
 	etcdtest.OK(t, err)
 	draw := exec.CommandContext(t.Context(), "go", "run", "../../tools/pictures", "-prometheus", s.prometheus.url,
 		"-scrape", s.scrape.String(), "-last", "1h", "-out", os.Getenv("ETCD_MONITOR_PICTURES"), "-var", "cluster:cluster="+name,
-		"-var", "member:cluster="+name, "-var", "member:member="+s.prod.Member(leader).Name(), "-var", "native:cluster=plain")
+		"-var", "member:cluster="+name, "-var", "member:member="+s.prod.Member(leader).Name(), "-var", "native:cluster=kube-etcd")
 	if text, err := draw.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

@@ -85,7 +85,7 @@ scrape_configs:
     static_configs: [{targets: [ADDRESS, "localhost:PORT"]}]
   - job_name: etcd
     http_sd_configs: [{url: "http://ADDRESS/sd", refresh_interval: 2s}]
-  - job_name: plain
+  - job_name: kube-etcd
     static_configs: [{targets: [MEMBERS]}]
   - job_name: pushgateway
     honor_labels: true

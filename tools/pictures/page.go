@@ -32,7 +32,7 @@ h1 { font-size: 17px; font-weight: 500; position: absolute; left: 20px; top: 16p
 .none { color: #8e8e9c; text-align: center; padding: 26px 10px }
 .stats { display: flex; flex-wrap: wrap; height: calc(100% - 26px); gap: 4px; padding: 2px 4px 4px }
 .stat { flex: 1 1 30%; display: flex; flex-direction: column; justify-content: center; align-items: center; border-radius: 3px; color: #111217; min-width: 0; overflow: hidden }
-.stat b { font-size: 20px; font-weight: 600; white-space: nowrap } .many .stat b { font-size: 13px } .stat span { font-size: 10px; white-space: nowrap; opacity: .8 }
+.stat b { font-size: 17px; font-weight: 600; white-space: nowrap } .many .stat b { font-size: 13px } .stat span { font-size: 10px; white-space: nowrap; opacity: .8 }
 table { border-collapse: collapse; width: 100% } td, th { text-align: left; padding: 4px 8px; border-bottom: 1px solid #25282d; white-space: nowrap; font-weight: 400 }
 th { color: #6e9fff; font-weight: 500 } a { color: #6e9fff }
 .legend { padding: 0 8px; line-height: 17px; font-size: 11px; overflow: hidden } .legend span { margin-right: 12px; white-space: nowrap; display: inline-block }
