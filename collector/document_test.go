@@ -2,6 +2,7 @@ package collector
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -183,6 +184,26 @@ func TestLabelValuesAreDocumented(t *testing.T) {
 					t.Errorf("%s: the %s %q is not documented", m.name, l.label, m.label(l.label))
 				}
 			}
+		}
+	}
+}
+
+// The manual has a job that scrapes only some metrics of the exporter itself. Alerts on others
+// could never fire.
+func TestJobWithoutClustersServesTheRules(t *testing.T) {
+	read := func(file string) string {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	_, names, _ := strings.Cut(read("../docs/performance.md"), `"name[]": [`)
+	names, _, _ = strings.Cut(names, "]")
+	rules := read("../rules/etcd-monitor.rules.yml")
+	for _, f := range selfFamilies {
+		if strings.Contains(rules, f.name) && !strings.Contains(names, f.name) {
+			t.Errorf("the rules use %s, which the job in docs/performance.md does not request", f.name)
 		}
 	}
 }

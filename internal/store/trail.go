@@ -15,7 +15,7 @@ type row struct {
 }
 
 // trail keeps the last points, each as its differences from the one before. Few figures change
-// within seconds, and those by little, so this takes less than a third of the memory of whole
+// within seconds, and those by little, so this takes about a third of the memory of whole
 // points. A trail with only times.max set is empty and ready to use.
 type trail struct {
 	times   ring[time.Time] // whole: their monotonic readings keep a step of the clock out of growth
