@@ -19,7 +19,6 @@ const (
 	// certificateRefresh: connections live for months, and a renewed certificate
 	// shows only in a new handshake.
 	certificateRefresh = 5 * time.Minute
-	justSeen           = 15 * time.Second
 	// peerRefresh: a member logs "rejected connection on peer endpoint" at each handshake
 	// without a client certificate, so the peers' certificates are checked less often
 	// until one of them expires within peerSoon.
@@ -43,11 +42,9 @@ type presented struct {
 	chain []cluster.Certificate
 }
 
-// lasting reports whether the certificates need no check yet. Those of a connection that was
-// just opened do not.
-func (p presented) lasting(peer bool, now time.Time) bool {
-	soon := slices.ContainsFunc(p.chain, func(c cluster.Certificate) bool { return c.NotAfter.Before(now.Add(peerSoon)) })
-	return now.Sub(p.at) < justSeen || peer && !soon && now.Sub(p.at) < peerRefresh
+// lasting reports whether a peer's certificates need no check yet.
+func (p presented) lasting(now time.Time) bool {
+	return now.Sub(p.at) < peerRefresh && !slices.ContainsFunc(p.chain, func(c cluster.Certificate) bool { return c.NotAfter.Before(now.Add(peerSoon)) })
 }
 
 // show records the chain that an endpoint presented in a handshake, trusted or
@@ -115,7 +112,7 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 		return !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
 	})
 	for _, a := range addresses {
-		if Secure(a.URL) && !certs.shown[a.URL].lasting(a.Peer, time.Now()) {
+		if Secure(a.URL) && (!a.Peer || !certs.shown[a.URL].lasting(time.Now())) {
 			d.background.Go(func() { d.shakeHands(a) })
 		}
 	}

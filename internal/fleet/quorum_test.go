@@ -11,8 +11,8 @@ import (
 func TestEarlierQuorumStandsIn(t *testing.T) {
 	var unknown cluster.Opt[bool]
 	yes, no, began := cluster.Known(true), cluster.Known(false), time.Now()
-	round := func(second time.Duration, quorum cluster.Opt[bool], members ...cluster.Member) cluster.Verdict {
-		v := cluster.Verdict{Start: began.Add(second * time.Second), HasQuorum: quorum, Members: members, Voters: cluster.Known(3), QuorumSize: cluster.Known(2)}
+	round := func(second int, quorum cluster.Opt[bool], members ...cluster.Member) cluster.Verdict {
+		v := cluster.Verdict{Start: began.Add(time.Duration(second) * time.Second), HasQuorum: quorum, Members: members, Voters: cluster.Known(3), QuorumSize: cluster.Known(2)}
 		if !quorum.OK {
 			v.QuorumUnknown = cluster.UnknownDeadlineTooShort
 		}
