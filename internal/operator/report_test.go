@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -97,6 +98,13 @@ func TestRound(t *testing.T) {
 		})
 	}
 	reported("Running Unknown Passed Passed")
+	for resource, copies := range map[schema.GroupVersionResource]*objects{clusterResource: o.clusters, inspectionResource: o.inspections} {
+		list, err := api.Resource(resource).Namespace("team").List(ctx, metav1.ListOptions{})
+		ok(t, err)
+		for _, written := range list.Items { // a round compares with the copies, which follow later
+			await(t, func() bool { return reflect.DeepEqual(copies.get("team/"+written.GetName()), &written) })
+		}
+	}
 	api.ClearActions()
 	r.round(ctx, nil)
 	for _, a := range api.Actions() {
