@@ -25,9 +25,10 @@ func (p *Point) All() []MemberPoint {
 	return append([]MemberPoint{{Values: p.Values}}, p.Members...)
 }
 
-// The growth of a member is estimated again after growthTurns points, or when one in growthShare
-// of all points is new, if that is later. It takes a millisecond, and fewer barely move a median.
-const growthTurns, growthShare = 6, 50
+// The growth of a member is estimated again when one in growthShare of all points is new: it takes
+// a millisecond, and fewer barely move a median. But that is after at least growthTurns points, and
+// after at most growthLongest, so that a long history does not keep an old estimate for hours.
+const growthShare, growthTurns, growthLongest = 50, 6, 20
 
 // Point takes a point from the latest verdict and the recent disk latencies, and
 // returns it. It returns false if there has been no round since the last point.
@@ -43,7 +44,7 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.points.push(v.Start, rows)
 	m.taken++
 	var due []cluster.ID
-	turns := max(growthTurns, m.points.times.n/growthShare)
+	turns := min(max(growthTurns, m.points.times.n/growthShare), growthLongest)
 	for i, r := range rows[1:] {
 		if s := m.seats.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%turns == 0) {
 			due = append(due, r.id)

@@ -137,6 +137,24 @@ func TestGrowthIsJudgedInTurns(t *testing.T) {
 	}
 }
 
+// While a long history fills, no member's estimate is left behind.
+func TestGrowthOfALongHistoryIsRecent(t *testing.T) {
+	m := New(Options{Points: 8640})
+	for s := 0; s < 30_000; s += 10 {
+		v := verdict(at(s), 2, 1, 2, 3)
+		for i := range v.Members {
+			v.Members[i].Status.DBSize = cluster.Known(int64(s) * 4096)
+		}
+		m.Record(v)
+		m.Point(nil)
+		for id, g := range m.Summary(at(s)).Growth {
+			if age := at(s).Sub(t0) - g.Over; age > 400*time.Second {
+				t.Fatalf("after %d s, the estimate for member %v is %v old", s, id, age)
+			}
+		}
+	}
+}
+
 func TestGrowthOfMemberThatComesAndGoes(t *testing.T) {
 	m := New(Options{})
 	for s := 0; s <= 600; s += 10 {
