@@ -185,6 +185,18 @@ var connections = []row{
 		m3 up -, confirmed -, partition -, not configured, wrong_member`},
 }
 
+// A distant member that had no time to answer is not down, also beside one that answered.
+func TestHurriedMember(t *testing.T) {
+	for after, want := range map[time.Duration]Opt[bool]{100 * time.Millisecond: {}, 2 * time.Second: Known(false)} {
+		distant := frozen(m2)
+		distant.StatusFailure.After, distant.Read.Failure.After = after, after
+		v := Judge(three.round(up(m1).leads(2), distant, up(m3)).Observation)
+		if got := v.Members[1].Up; got != want {
+			t.Errorf("silent for %v: up %v, want %v", after, got, want)
+		}
+	}
+}
+
 // A round of a millisecond says nothing about the members.
 func TestHurriedRound(t *testing.T) {
 	for after, want := range map[time.Duration]Unknown{time.Millisecond: UnknownDeadlineTooShort, 2 * time.Second: UnknownNoAnswer} {

@@ -181,8 +181,8 @@ func best(answers []Answer) Answer {
 }
 
 // up reports whether the member answered Status or, if Status is forbidden, is known to
-// have served the read. It is unknown if no endpoint leads to the member, or if the
-// failure does not show whether it is up.
+// have served the read. It is unknown if no endpoint leads to the member, if it had
+// too little time, or if the failure does not show whether it is up.
 func (s seen) up() Opt[bool] {
 	if len(s.answers) == 0 {
 		return Opt[bool]{}
@@ -191,7 +191,7 @@ func (s seen) up() Opt[bool] {
 		return Known(true)
 	}
 	for _, a := range s.answers {
-		if a.StatusFailure == nil || !a.StatusFailure.Reason.Down() {
+		if a.StatusFailure == nil || !a.StatusFailure.Reason.Down() || a.hurried() {
 			return Opt[bool]{}
 		}
 	}
