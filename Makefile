@@ -40,7 +40,8 @@ NO_RACE = echo "*** NO RACE DETECTOR: this machine has no working C compiler ***
 # The packages whose tests start no etcd and no database. Those of api and fleet use a fake.
 PURE = $(shell $(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
 	awk '!/internal\/(etcdtest|alerttest)/ && $$1 !~ /store\/sql$$/ || $$1 ~ /internal\/(api|fleet)$$/ { print $$1 }')
-BUILD = CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags '$(LDFLAGS)'
+COMPILE = GO='$(GO)' tools/compile.sh
+BUILD = $(COMPILE) -ldflags '$(LDFLAGS)'
 LINT = "$$(tools/build.sh golangci-lint)"
 # Without .cache and .git.
 GREP_TESTS = grep -r --include='*_test.go' --exclude-dir='.?*'
@@ -79,8 +80,8 @@ check: ## formatting, vet and the tests that start no etcd: before every commit
 
 .PHONY: test
 test: tools ## all tests, against real etcd, with the race detector where it can run; the slowest are listed
-	$(GO) build -o .build/testlog ./tools/testlog
-	$(GO) build -ldflags '-s -w' -o .build/member ./tools/run
+	$(COMPILE) -o .build/testlog ./tools/testlog
+	$(COMPILE) -o .build/member ./tools/run
 	@race='$(RACE)'; rc=0; set -x; ETCDTEST_MEMBER='$(CURDIR)/.build/member' \
 		$(GO) test -json -vet all $$race -p $(P) -timeout $(TIMEOUT) $(PACKAGES) | .build/testlog || rc=$$?; set +x; \
 		[ -n "$$race" ] || $(NO_RACE); exit $$rc

@@ -39,7 +39,7 @@ var layers = []struct {
 	{"Kubernetes operator", []string{"internal/operator"}},
 	{"cmd", []string{"cmd/etcd-monitor", "cmd/etcd-monitor-operator"}},
 	{"module root", []string{"."}},
-	{testSide, []string{"internal/freeport", "internal/promise"}},
+	{testSide, []string{"internal/buildtest", "internal/freeport", "internal/promise"}},
 	{testSide, []string{"internal/etcdtest", "internal/etcdtest/fake", "internal/alerttest", "internal/grafanatest"}},
 	{testSide, []string{"internal/s3test"}},
 	{"shared by test programs", []string{"tools/local"}},

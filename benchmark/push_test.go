@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
@@ -23,15 +24,8 @@ const gatewayHash = "$2a$04$.LyIgqVxmpdbMqgvxYn9VuWmME4urzvhIRyB0m2oLTsv170LVkFC
 // startTool runs a pinned tool until the test ends.
 func startTool(t *testing.T, name string, args ...string) {
 	t.Helper()
-	build := exec.CommandContext(t.Context(), "../tools/build.sh", name)
-	var errs bytes.Buffer
-	build.Stderr = &errs
-	path, err := build.Output()
-	if err != nil {
-		t.Fatalf("tools/build.sh %s: %v\n%s", name, err, errs.String())
-	}
 	var logs bytes.Buffer
-	cmd := exec.Command(strings.TrimSpace(string(path)), args...)
+	cmd := exec.Command(buildtest.Tool(t, name), args...)
 	cmd.Stdout, cmd.Stderr = &logs, &logs
 	etcdtest.OK(t, etcdtest.StartCommand(cmd))
 	t.Cleanup(func() {

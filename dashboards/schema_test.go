@@ -1,19 +1,20 @@
 package dashboards
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 )
 
 // TestSchema checks the dashboards against the types that Grafana generates
 // from its own schemas. It also checks that those types detect fields that
 // Grafana does not know.
 func TestSchema(t *testing.T) {
-	tool := schemaTool(t)
+	tool := buildtest.Tool(t, "dashboard-schema")
 	files, err := filepath.Glob("*.json")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)
@@ -46,17 +47,4 @@ func TestSchema(t *testing.T) {
 			t.Errorf("%s: %s passes", what, change[1])
 		}
 	}
-}
-
-// schemaTool returns the path of dashboard-schema, and builds it if necessary.
-func schemaTool(t *testing.T) string {
-	t.Helper()
-	build := exec.CommandContext(t.Context(), "../tools/build.sh", "dashboard-schema")
-	var errs bytes.Buffer
-	build.Stderr = &errs
-	out, err := build.Output()
-	if err != nil {
-		t.Fatalf("tools/build.sh dashboard-schema: %v\n%s", err, errs.String())
-	}
-	return strings.TrimSpace(string(out))
 }

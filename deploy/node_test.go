@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
@@ -100,10 +101,7 @@ func (k *controlPlane) restores(t *testing.T) {
 		}
 		script = append(script, step)
 	}
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", k.file("etcdutl"), "go.etcd.io/etcd/etcdutl/v3").CombinedOutput()
-	if err != nil {
-		t.Fatalf("build etcdutl: %v: %s", err, out)
-	}
+	etcdtest.OK(t, buildtest.Compile(t.Context(), "go.etcd.io/etcd/etcdutl/v3", k.file("etcdutl")))
 	// All that crictl is asked here is whether etcd runs.
 	there("mv " + k.file("etcdutl") + " . && printf '#!/bin/sh\npgrep -x etcd' >crictl && chmod +x crictl")
 	there("PATH=/srv:$PATH\n" + strings.ReplaceAll(strings.Join(script, "\n"), "/root", "/srv"))

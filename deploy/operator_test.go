@@ -1,6 +1,7 @@
 package deploy_test
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
@@ -21,10 +23,8 @@ import (
 // The CustomResourceDefinitions are generated from the Go types.
 func TestChartKnowsTheTypes(t *testing.T) {
 	tools(t)
-	generator, err := exec.CommandContext(t.Context(), "../tools/build.sh", "controller-gen").Output()
-	etcdtest.OK(t, err)
 	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), strings.TrimSpace(string(generator)), "crd", "paths=../api/etcd/v1alpha1", "output:crd:dir="+dir).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "controller-gen"), "crd", "paths=../api/etcd/v1alpha1", "output:crd:dir="+dir).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -73,11 +73,7 @@ func TestChartLimitsTheOperator(t *testing.T) {
 // operatorBinary builds the operator once.
 var operatorBinary = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(scratch, "etcd-monitor-operator")
-	out, err := exec.Command("go", "build", "-o", path, "../cmd/etcd-monitor-operator").CombinedOutput() //nolint:noctx // it terminates
-	if err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return path, nil
+	return path, buildtest.Compile(context.Background(), "../cmd/etcd-monitor-operator", path)
 })
 
 // replica is a pod of a Deployment with the operator. Its containers are processes, with

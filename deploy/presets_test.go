@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
@@ -27,11 +28,7 @@ const startLimit = time.Minute
 // binary builds the exporter once.
 var binary = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(scratch, "etcd-monitor")
-	out, err := exec.Command("go", "build", "-o", path, "../cmd/etcd-monitor").CombinedOutput() //nolint:noctx // it terminates
-	if err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return path, nil
+	return path, buildtest.Compile(context.Background(), buildtest.Exporter, path)
 })
 
 // secured returns a cluster that requires client certificates, as on

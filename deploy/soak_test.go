@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
@@ -111,10 +111,6 @@ type prometheus struct{ dir, url string }
 
 func startPrometheus(t *testing.T, nodes []*pod) *prometheus {
 	t.Helper()
-	path, err := exec.CommandContext(t.Context(), "../tools/build.sh", "-n", "prometheus").Output()
-	if err != nil {
-		t.Fatal("no prometheus: make tools")
-	}
 	address := freeport.For(t)
 	p := &prometheus{dir: t.TempDir(), url: "http://" + address}
 	p.target(t, nodes)
@@ -130,7 +126,7 @@ scrape_configs:
 `), 0o600))
 	log, err := os.Create(filepath.Join(p.dir, "log"))
 	etcdtest.OK(t, err)
-	process, err := local.Start("prometheus", strings.TrimSpace(string(path)),
+	process, err := local.Start("prometheus", buildtest.Tool(t, "prometheus"),
 		[]string{"--config.file=" + p.dir + "/prometheus.yml", "--storage.tsdb.path=" + p.dir + "/data", "--web.listen-address=" + address}, log)
 	etcdtest.OK(t, err)
 	t.Cleanup(func() { process.Stop(); _ = log.Close() })

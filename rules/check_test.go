@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -76,7 +76,7 @@ var mistakes = map[string]struct {
 // We find the mistakes that amtool misses, and also reject those that it finds.
 func TestCheckAlertmanager(t *testing.T) {
 	t.Parallel()
-	amtool := alerttest.Tool(t, "amtool")
+	amtool := buildtest.Tool(t, "amtool")
 	text, dir := defaultConfig(t)
 	check := func(t *testing.T, text string) (file string, err error) {
 		t.Helper()
@@ -129,7 +129,7 @@ receivers:
     webhook_configs: [{url: 'http://127.0.0.1/', payload: {text: '{{ .CommonAnnotations.summary }}', blocks: [{type: section}]}}]
     jira_configs: [{api_url: 'http://127.0.0.1/', project: OPS, issue_type: Bug, fields: {customfield_1: {value: etcd}}}]
 `)
-	if out, err := exec.CommandContext(t.Context(), alerttest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
 		t.Fatalf("amtool: %v\n%s", err, out)
 	}
 	if err := rules.CheckAlertmanager(file); err != nil {

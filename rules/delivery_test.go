@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 )
 
 // daemons are the Alertmanagers that the configuration must work with: the
@@ -32,7 +33,7 @@ func everyDaemon(t *testing.T, factor int, do func(t *testing.T, am *alerttest.A
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
 			file := sinks.Local(t, ".", factor, "")
-			do(t, alerttest.Run(t, alerttest.Tool(t, d.tool), file, d.args...), sinks)
+			do(t, alerttest.Run(t, buildtest.Tool(t, d.tool), file, d.args...), sinks)
 		})
 	}
 }
@@ -105,7 +106,7 @@ func TestRoutes(t *testing.T) {
 // amtool accepts the configuration in both modes.
 func TestAmtoolAccepts(t *testing.T) {
 	t.Parallel()
-	amtool := alerttest.Tool(t, "amtool")
+	amtool := buildtest.Tool(t, "amtool")
 	for _, args := range [][]string{nil, {"--enable-feature=utf8-strict-mode"}, {"--enable-feature=classic-mode"}} {
 		out, err := exec.CommandContext(t.Context(), amtool, append([]string{"check-config", "alertmanager.yml"}, args...)...).CombinedOutput()
 		if err != nil {

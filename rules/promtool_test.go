@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 )
 
 var update = flag.Bool("update", false, "rewrite generated files")
@@ -28,8 +30,7 @@ func golden(t *testing.T, file, want string) {
 	}
 }
 
-// promtool runs the pinned promtool, which `make tools` has built, and expects
-// no errors.
+// promtool runs the pinned promtool, and expects no errors.
 func promtool(t *testing.T, args ...string) {
 	t.Helper()
 	if out, err := runPromtool(t, args...); err != nil {
@@ -40,13 +41,8 @@ func promtool(t *testing.T, args ...string) {
 // runPromtool returns the output, and an error if promtool finds a problem.
 func runPromtool(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	find := exec.CommandContext(t.Context(), "../tools/build.sh", "-n", "promtool")
-	path, err := find.Output()
-	if err != nil {
-		t.Fatalf("promtool not found, run `make tools`: %v", err)
-	}
 	// It only computes. Tests in other packages measure time, so they take precedence.
-	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"-n", "19", strings.TrimSpace(string(path))}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"-n", "19", buildtest.Tool(t, "promtool")}, args...)...)
 	cmd.Env = append(os.Environ(), "GOGC=400") // 20 % faster, for some more memory
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
-	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -220,7 +220,7 @@ func only(channel string) func(*config.Alerts) {
 // enabled channels, and contains no secrets.
 func TestAlertmanagerOfAConfiguration(t *testing.T) {
 	t.Parallel()
-	amtool := alerttest.Tool(t, "amtool")
+	amtool := buildtest.Tool(t, "amtool")
 	for name, c := range renderings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -64,7 +64,6 @@ fi
 say() { echo "tools: $name: $*" >&2; }
 started=$SECONDS
 say "building, once for this pin (minutes with a cold Go cache)"
-flags=(-trimpath -buildvcs=false -tags "$tags")
 stamp=
 if [[ $name == kubernetes ]]; then
   # kubectl compares its own version with the server's, and both are in here.
@@ -82,11 +81,11 @@ if [[ $name == alertmanager ]]; then
   echo '<!doctype html><title>Alertmanager</title>Built without its web interface.' >"$source/ui/app/dist/index.html"
   cd "$source"
 fi
-total=$(CGO_ENABLED=0 go list "${flags[@]}" -deps "$package" | wc -l)
+total=$(CGO_ENABLED=0 go list -buildvcs=false -tags "$tags" -deps "$package" | wc -l)
 mkdir -p "$(dirname "$binary")"
 # go build -v prints the name of each package. Print only every hundredth as
 # progress. Any other output is an error.
-CGO_ENABLED=0 go build -v "${flags[@]}" -ldflags "-s -w $stamp" -o "$binary.$$" "$package" 2>&1 |
+"$tools/compile.sh" -v -tags "$tags" -ldflags "-s -w $stamp" -o "$binary.$$" "$package" 2>&1 |
   awk -v tool="$name" -v total="$total" '
     /^[^ :#]+$/ { if (++n % 100 == 0) print "tools: " tool ": " n " of at most " total " packages"; next }
     { print }' >&2

@@ -44,8 +44,7 @@ build() { # RELEASE-WITHOUT-DOT
 	if [[ ! -x $path ]]; then
 		say "building etcd $version, about a minute the first time"
 		tmp=$(mktemp -d "$cache/.build.XXXXXX")
-		CGO_ENABLED=0 GOWORK=off GOFLAGS=-buildvcs=false go build -C "$module" -trimpath \
-			-ldflags '-s -w' -o "$tmp/etcd" go.etcd.io/etcd/server/v3
+		(cd "$module" && GOWORK=off GOFLAGS= "$here/compile.sh" -o "$tmp/etcd" go.etcd.io/etcd/server/v3)
 		install_binary "$tmp/etcd" "$path"
 		rm -rf "$tmp"
 		say "built $path"

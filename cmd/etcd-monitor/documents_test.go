@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/s3test"
@@ -73,7 +73,7 @@ func checkPrometheus(t *testing.T, text string) {
 			t.Fatal(err)
 		}
 	}
-	if out, err := exec.CommandContext(t.Context(), alerttest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -142,9 +142,7 @@ func newSandbox(t *testing.T, e *etcdtest.Cluster) *sandbox {
 		}
 	}
 	binary := filepath.Join(d.dir, "bin", "etcd-monitor")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, binary))
 	if _, err := exec.LookPath("curl"); err != nil {
 		exe, err := os.Executable()
 		if err == nil {

@@ -17,6 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -80,7 +81,7 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	a.startExporter()
 	address := a.app.Addrs()[0].String()
 	const shipped = "../../rules"
-	a.am = alerttest.Run(t, alerttest.Tool(t, "alertmanager"),
+	a.am = alerttest.Run(t, buildtest.Tool(t, "alertmanager"),
 		a.sinks.Local(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook"))
 	dir := t.TempDir()
 	var files []string

@@ -1,6 +1,9 @@
 package app
 
 import (
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -12,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest/fake"
 )
@@ -42,31 +46,48 @@ func fakeFleet(t testing.TB, clusters int) []*fake.Cluster {
 
 func fleetName(i int) string { return fmt.Sprintf("cluster-%02d", i) }
 
-// secure makes the members of a fleet require client certificates, and returns the settings
-// of each cluster for the configuration file.
-func secure(t testing.TB, fleet []*fake.Cluster) string {
+// secure makes the members of a cluster require client certificates, and returns its settings for
+// the configuration file. As with kubeadm, each cluster has its own authority, and each member its
+// own certificate: Go keeps equal ones only once, so a fleet that shared one would look too small.
+func secure(t testing.TB, c *fake.Cluster, key crypto.Signer) string {
 	t.Helper()
-	ca, err := etcdtest.NewCA(t.TempDir(), "ca")
+	ca, err := etcdtest.NewCA(t.TempDir(), "etcd-ca")
 	etcdtest.OK(t, err)
-	pair, err := ca.Issue(etcdtest.Cert{Name: "both", Hosts: []string{"127.0.0.1"}})
-	etcdtest.OK(t, err)
-	config, err := ca.Config(pair)
-	etcdtest.OK(t, err)
-	config.ClientAuth = tls.RequireAndVerifyClientCert
-	for _, c := range fleet {
-		c.Secure(config)
+	for i, s := range c.Servers() {
+		name := fmt.Sprint("control-plane-", i)
+		pair, err := ca.Issue(etcdtest.Cert{Name: name, Hosts: []string{name, "localhost", "127.0.0.1", "::1"}, Key: key})
+		etcdtest.OK(t, err)
+		config, err := ca.Config(pair)
+		etcdtest.OK(t, err)
+		config.ClientAuth = tls.RequireAndVerifyClientCert
+		s.Secure(config)
 	}
+	pair, err := ca.Issue(etcdtest.Cert{Name: "etcd-monitor", Key: key})
+	etcdtest.OK(t, err)
 	return fmt.Sprintf(", tls: {ca_file: %q, cert_file: %q, key_file: %q}", ca.File, pair.CertFile, pair.KeyFile)
 }
 
-// fleetFile is a configuration file that names one member of each cluster, with the same further
-// settings.
+// securedFile makes a fleet require client certificates, and returns its configuration file.
+func securedFile(t testing.TB, fleet []*fake.Cluster) string {
+	t.Helper()
+	key, err := rsa.GenerateKey(rand.Reader, 2048) // one for all: a thousand would take minutes
+	etcdtest.OK(t, err)
+	var settings []string
+	for _, c := range fleet {
+		settings = append(settings, secure(t, c, key))
+	}
+	return fleetFile(t, fleet, settings...)
+}
+
+// fleetFile is a configuration file that names one member of each cluster. Further settings are
+// given for each cluster, or for none.
 func fleetFile(t testing.TB, fleet []*fake.Cluster, settings ...string) string {
 	t.Helper()
+	settings = append(settings, make([]string, len(fleet))...)
 	var b strings.Builder
 	b.WriteString("clusters:\n")
 	for i, c := range fleet {
-		fmt.Fprintf(&b, "  - {name: %s, endpoints: [%q]%s}\n", fleetName(i), c.Endpoints()[0], strings.Join(settings, ""))
+		fmt.Fprintf(&b, "  - {name: %s, endpoints: [%q]%s}\n", fleetName(i), c.Endpoints()[0], settings[i])
 	}
 	file := filepath.Join(t.TempDir(), "fleet.yml")
 	etcdtest.OK(t, os.WriteFile(file, []byte(b.String()), 0o600))
@@ -113,7 +134,7 @@ func TestFleet(t *testing.T) {
 	complete(fleetMembers - 6)
 
 	_, exposition, _ := s.get("/metrics")
-	check := exec.CommandContext(t.Context(), tool(t, "promtool"), "check", "metrics")
+	check := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "metrics")
 	check.Stdin = strings.NewReader(exposition)
 	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)

@@ -34,7 +34,7 @@ func TestSoakLargeFleet(t *testing.T) {
 		binaries = []string{build(t)}
 	}
 	secured, plain := fakeFleet(t, clusters), fakeFleet(t, clusters)
-	for _, file := range [][2]string{{"tls", fleetFile(t, secured, secure(t, secured))}, {"plain", fleetFile(t, plain)}} {
+	for _, file := range [][2]string{{"tls", securedFile(t, secured)}, {"plain", fleetFile(t, plain)}} {
 		for _, binary := range binaries {
 			t.Run(file[0]+"/"+filepath.Base(binary), func(t *testing.T) { measureFleet(t, binary, file[1], clusters, length) })
 		}

@@ -85,7 +85,7 @@ func TestSoakMemory(t *testing.T) {
 	length := soakLength(t)
 	binary := build(t)
 	plain, secured := fakeFleet(t, fleetClusters), fakeFleet(t, fleetClusters)
-	fleets := map[bool]string{false: fleetFile(t, plain), true: fleetFile(t, secured, secure(t, secured))}
+	fleets := map[bool]string{false: fleetFile(t, plain), true: securedFile(t, secured)}
 	three, many := make([]ran, len(features)), make([]ran, len(features))
 	idle := etcdtest.New(t, etcdtest.Options{})
 	unwatched := idle.CPU(t)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -50,7 +51,7 @@ func TestMutedEnd(t *testing.T) {
 	defer hook.Close()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
 	write(t, file, fmt.Sprintf(muting, "never", hook.URL))
-	am := alerttest.Run(t, alerttest.Tool(t, "alertmanager"), file)
+	am := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), file)
 	start := func(urls ...string) *App {
 		a := newApp(t, func(o *Options) {
 			o.Clusters, o.Alertmanagers = append(o.Clusters, clusterAt("prod", []string{"http://127.0.0.1:1"})), urls

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
@@ -24,11 +25,7 @@ type product struct {
 func build(t testing.TB) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "etcd-monitor")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", binary, "../../cmd/etcd-monitor")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, binary))
 	// Programs are unpacked from an archive, in small pieces. Of a file that was written in large
 	// ones, the kernel maps up to twice as much.
 	from, err := os.Open(binary)

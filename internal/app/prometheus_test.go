@@ -14,22 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
-
-// tool returns the path of a pinned tool, and builds it if necessary.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	build := exec.CommandContext(t.Context(), "../../tools/build.sh", name)
-	var errs bytes.Buffer
-	build.Stderr = &errs
-	out, err := build.Output()
-	if err != nil {
-		t.Fatalf("tools/build.sh %s: %v\n%s", name, err, errs.String())
-	}
-	return strings.TrimSpace(string(out))
-}
 
 // prometheus is a real server with one of the bundled examples.
 type prometheus struct {
@@ -67,7 +55,7 @@ func servePrometheus(t *testing.T, config string) *prometheus {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
 		t.Fatalf("promtool check config: %v\n%s", err, out)
 	}
 	listen := freeport.For(t)
@@ -80,7 +68,7 @@ func servePrometheus(t *testing.T, config string) *prometheus {
 func daemon(t *testing.T, name string, args ...string) {
 	t.Helper()
 	// Not bound to the test's context, because Cleanup stops it gracefully.
-	cmd := exec.Command(tool(t, name), args...)
+	cmd := exec.Command(buildtest.Tool(t, name), args...)
 	var logs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &logs, &logs
 	etcdtest.OK(t, etcdtest.StartCommand(cmd))
@@ -147,7 +135,7 @@ func TestBundledScrapeConfigurations(t *testing.T) {
 	address := strings.TrimPrefix(s.url, "http://")
 
 	_, exposition, _ := s.get("/metrics")
-	check := exec.CommandContext(t.Context(), tool(t, "promtool"), "check", "metrics")
+	check := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "metrics")
 	check.Stdin = strings.NewReader(exposition)
 	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,15 +44,9 @@ func TestSoakWalk(t *testing.T) {
 func walk(t *testing.T, members, steps int, seed uint64, limit time.Duration) {
 	t.Helper()
 	t.Logf("seed %d", seed)
-	// Not with the flags of a release, with which no other test of make test compiles anything.
-	binary := filepath.Join(t.TempDir(), "etcd-monitor")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "../../cmd/etcd-monitor").CombinedOutput()
-	if err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
 	w := &walker{
 		t: t, e: etcdtest.New(t, etcdtest.Options{Members: members, Proxied: true, ClientProxied: true, LogLevel: "error"}),
-		random: rand.New(rand.NewPCG(seed, 0)), is: make([]condition, members), binary: binary,
+		random: rand.New(rand.NewPCG(seed, 0)), is: make([]condition, members), binary: build(t),
 	}
 	w.monitor = start(t, w.e.Endpoints())
 	stop, done := make(chan struct{}), sync.WaitGroup{}

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -35,9 +36,10 @@ func (t TLS) on() bool { return t.Client || t.Peer }
 
 // Cert describes a certificate to issue.
 type Cert struct {
-	Name     string    // common name; a user of etcd where clients authenticate
-	Hosts    []string  // names and addresses for which it is valid as a server
-	NotAfter time.Time // when it expires, in a day by default
+	Name     string        // common name; a user of etcd where clients authenticate
+	Hosts    []string      // names and addresses for which it is valid as a server
+	NotAfter time.Time     // when it expires, in a day by default
+	Key      crypto.Signer // its private key, by default a new one of the curve P-256
 }
 
 // KeyPair has the paths of a certificate and its key, as PEM files.
@@ -60,7 +62,7 @@ func NewCA(dir, name string) (*CA, error) {
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign
 	ca := &CA{dir: dir}
-	pair, err := ca.issue(name, template)
+	pair, err := ca.issue(name, template, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +81,7 @@ func (ca *CA) Issue(c Cert) (KeyPair, error) {
 	// etcd also uses its server certificate as a client certificate for itself.
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	template.KeyUsage = x509.KeyUsageDigitalSignature
-	return ca.issue(fmt.Sprintf("%s-%x", c.Name, template.SerialNumber.Bytes()[:4]), template)
+	return ca.issue(fmt.Sprintf("%s-%x", c.Name, template.SerialNumber.Bytes()[:4]), template, c.Key)
 }
 
 func certificate(c Cert) *x509.Certificate {
@@ -109,12 +111,13 @@ func certificate(c Cert) *x509.Certificate {
 	return template
 }
 
-// issue signs a certificate with the authority's key, or with the new key if
-// there is no authority yet.
-func (ca *CA) issue(file string, template *x509.Certificate) (KeyPair, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return KeyPair{}, fmt.Errorf("make key: %w", err)
+// issue signs a certificate with the authority's key, or with its own if there is
+// no authority yet. If key is nil, it creates one.
+func (ca *CA) issue(file string, template *x509.Certificate, key crypto.Signer) (_ KeyPair, err error) {
+	if key == nil {
+		if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+			return KeyPair{}, fmt.Errorf("make key: %w", err)
+		}
 	}
 	parent, signer := ca.signer.Leaf, ca.signer.PrivateKey
 	if parent == nil {

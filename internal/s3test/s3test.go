@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
@@ -42,7 +42,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 	}
 	address := freeport.For(t)
 	dir, meta := t.TempDir(), t.TempDir()
-	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: alerttest.Tool(t, "versitygw"), args: []string{
+	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: buildtest.Tool(t, "versitygw"), args: []string{
 		"--access=" + AccessKey, "--secret=" + SecretKey, "--port=" + address, "--quiet", "--iam-dir=" + t.TempDir(), // or it does not know the code for an unknown access key
 		"posix", "--sidecar=" + meta, dir, // not every file system has extended attributes
 	}}

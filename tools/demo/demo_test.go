@@ -2,15 +2,14 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
@@ -42,16 +41,10 @@ func TestParse(t *testing.T) {
 func TestDemo(t *testing.T) {
 	tmp := t.TempDir()
 	exporter := filepath.Join(t.TempDir(), "etcd-monitor")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", exporter, "../../cmd/etcd-monitor").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, exporter))
 	args := []string{"--root=../..", "--exporter=" + exporter}
 	for _, name := range []string{"prometheus", "alertmanager", "pushgateway"} {
-		path, err := exec.CommandContext(t.Context(), "../../tools/build.sh", name).Output()
-		if err != nil {
-			t.Fatalf("tools/build.sh %s: %v", name, err)
-		}
-		args = append(args, fmt.Sprintf("--%s=%s", name, strings.TrimSpace(string(path))))
+		args = append(args, "--"+name+"="+buildtest.Tool(t, name))
 	}
 	for _, name := range []string{"listen", "prometheus", "alertmanager", "pushgateway"} {
 		args = append(args, "--"+name+"-address=127.0.0.1:0")

@@ -10,12 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
@@ -48,7 +47,7 @@ func startPrometheus(t testing.TB, exporters []string) *prometheus {
 	listen := freeport.For(t)
 	p.url = "http://" + listen
 	var logs bytes.Buffer
-	p.cmd = exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(p.dir, "prometheus.yml"), //nolint:noctx // stopped cleanly below
+	p.cmd = exec.Command(buildtest.Tool(t, "prometheus"), "--config.file="+filepath.Join(p.dir, "prometheus.yml"), //nolint:noctx // stopped cleanly below
 		"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address="+listen, "--log.level=warn")
 	p.cmd.Stdout, p.cmd.Stderr = &logs, &logs
 	etcdtest.OK(t, etcdtest.StartCommand(p.cmd))
@@ -172,20 +171,4 @@ func getJSON(ctx context.Context, url string, v any) error {
 		return fmt.Errorf("GET %s: %s", url, resp.Status)
 	}
 	return json.NewDecoder(resp.Body).Decode(v)
-}
-
-var tools sync.Mutex // held while one is built
-
-// tool returns the path of a pinned tool, and builds it if necessary.
-func tool(t testing.TB, name string) string {
-	t.Helper()
-	tools.Lock()
-	defer tools.Unlock()
-	build := exec.CommandContext(t.Context(), root+"/tools/build.sh", name)
-	build.Stderr = os.Stderr
-	out, err := build.Output()
-	if err != nil {
-		t.Fatalf("tools/build.sh %s: %v", name, err)
-	}
-	return strings.TrimSpace(string(out))
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 )
@@ -35,8 +36,8 @@ func withExporter(m *testing.M) int {
 		_ = flag.Lookup("test.parallel").Value.Set("6")
 	}
 	exporterBinary = filepath.Join(dir, "etcd-monitor")
-	if out, err := exec.Command("go", "build", "-o", exporterBinary, root+"/cmd/etcd-monitor").CombinedOutput(); err != nil {
-		panic(string(out))
+	if err := buildtest.Compile(context.Background(), buildtest.Exporter, exporterBinary); err != nil {
+		panic(err)
 	}
 	return m.Run()
 }

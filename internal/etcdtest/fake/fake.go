@@ -70,14 +70,12 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 
 func memberID(i int) uint64 { return uint64(0xa000 + i) }
 
-// Secure makes the members use TLS. Call it before anything connects to them.
-func (c *Cluster) Secure(config *tls.Config) {
+// Secure makes the member use TLS. Call it before anything connects to it.
+func (s *Server) Secure(config *tls.Config) {
 	config = config.Clone()
 	config.NextProtos = []string{"h2", "http/1.1"}
-	for _, s := range c.servers {
-		s.port.secure(config)
-		s.URL = "https://" + s.port.addr
-	}
+	s.port.secure(config)
+	s.URL = "https://" + s.port.addr
 }
 
 // Server returns member i, counted from 0.

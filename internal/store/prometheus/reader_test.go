@@ -15,23 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
-
-// tool returns the path of a pinned tool, and builds it if necessary.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	var errs bytes.Buffer
-	build := exec.CommandContext(t.Context(), "../../../tools/build.sh", name)
-	build.Stderr = &errs
-	out, err := build.Output()
-	if err != nil {
-		t.Fatalf("tools/build.sh %s: %v\n%s", name, err, errs.String())
-	}
-	return strings.TrimSpace(string(out))
-}
 
 // past returns the metrics of a cluster from two exporters over two hours, with a
 // sample every 15 s, in the OpenMetrics format. The second exporter cannot reach
@@ -72,14 +60,14 @@ func TestPast(t *testing.T) {
 	if err := os.WriteFile(text, []byte(past(from)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), tool(t, "promtool"), "tsdb", "create-blocks-from", "openmetrics", text, dir+"/data").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "tsdb", "create-blocks-from", "openmetrics", text, dir+"/data").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if err := os.WriteFile(dir+"/prometheus.yml", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	address := freeport.For(t)
-	server := exec.Command(tool(t, "prometheus"), "--config.file="+dir+"/prometheus.yml", "--storage.tsdb.path="+dir+"/data", "--web.listen-address="+address)
+	server := exec.Command(buildtest.Tool(t, "prometheus"), "--config.file="+dir+"/prometheus.yml", "--storage.tsdb.path="+dir+"/data", "--web.listen-address="+address)
 	var log bytes.Buffer
 	server.Stderr = &log
 	if err := server.Start(); err != nil {

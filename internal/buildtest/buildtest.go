@@ -1,0 +1,57 @@
+// Package buildtest builds the programs that tests run, with the scripts in tools/. They
+// compile as make does, so a test finds in Go's cache what make has compiled.
+package buildtest
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// Exporter is the package of etcd-monitor, for [Compile].
+const Exporter = "github.com/etcd-monitor/etcd-monitor/cmd/etcd-monitor"
+
+// Compile builds a main package into the file. An error has the compiler's output.
+func Compile(ctx context.Context, pkg, file string) error {
+	_, err := Script(ctx, "compile.sh", "-o", file, pkg)
+	return err
+}
+
+// Tool returns the path of a tool that is pinned in tools/, and builds it if necessary.
+func Tool(t testing.TB, name string) string {
+	t.Helper()
+	path, err := Script(t.Context(), "build.sh", name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// Script runs a script in tools/ and returns what it printed, without the final line break.
+// An error has the script's standard error.
+func Script(ctx context.Context, name string, args ...string) (string, error) {
+	module, err := goMod()
+	if err != nil {
+		return "", fmt.Errorf("go env GOMOD: %w", err)
+	}
+	running.Lock()
+	defer running.Unlock()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(filepath.Dir(string(module)), "tools", name)}, args...)...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("tools/%s %s: %w\n%s", name, strings.Join(args, " "), err, stderr.String())
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
+var running sync.Mutex // held while a script runs: parallel tests would all build the same
+
+var goMod = sync.OnceValues(func() ([]byte, error) {
+	return exec.CommandContext(context.Background(), "go", "env", "GOMOD").Output()
+})
