@@ -127,23 +127,26 @@ func metricsURL(e string) (string, error) {
 	return parseOne(strings.TrimSuffix(strings.TrimSuffix(e, "/"), "/metrics"), false)
 }
 
-// thresholds returns the thresholds of a cluster. Flags take precedence, then the
-// cluster's own thresholds, then those of monitoring. The effective value is stored as
-// the cluster's own setting, so that `check config --print` shows it.
+// thresholds returns the thresholds of a cluster.
 func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range limits {
-		own, all := path+".thresholds."+l.key, "monitoring.thresholds."+l.key
-		s, ok := d.settings[own]
-		if !ok || d.settings[all].origin.Source > InFile {
-			s = d.settings[all]
-			d.settings[own] = s
-		}
-		if s.value != nil {
+		if s := d.inherited(path + ".thresholds." + l.key); s.value != nil {
 			t[l.Name] = l.base(number(s.value))
 		}
 	}
 	return t
+}
+
+// inherited returns the setting that applies at path. For a threshold of a cluster, flags take
+// precedence, then the cluster's own, then that of monitoring.
+func (d *document) inherited(path string) setting {
+	own, set := d.settings[path]
+	_, name, is := strings.Cut(path, ".thresholds.")
+	if all := d.settings["monitoring.thresholds."+name]; is && (!set || all.origin.Source > InFile) {
+		return all
+	}
+	return own
 }
 
 // contradicts reports whether the cluster has a problem that would cause misleading
@@ -205,7 +208,7 @@ func (d *document) fault(path string, f fault) {
 func (d *document) setAt(path, key string) (string, Origin) {
 	name := fileKey(key)
 	own := path + "." + name
-	at := d.settings[own].origin
+	at := d.inherited(own).origin
 	all := "monitoring." + name
 	if s, ok := d.settings[all]; ok && s.origin == at {
 		return all, at

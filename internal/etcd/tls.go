@@ -79,6 +79,7 @@ func (t *trust) currentPair() (*tls.Certificate, error) {
 		return t.pair, nil
 	}
 	t.report(t.files.CertFile, nil)
+	pair.Leaf = nil // a client needs it only to load the pair, and each cluster would keep 3 KB
 	t.pair = &pair
 	return &pair, nil
 }

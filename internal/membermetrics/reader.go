@@ -107,7 +107,7 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 	}
 	for p, s := range r.sources {
 		if next[p] == nil {
-			s.client.CloseIdleConnections()
+			s.client().CloseIdleConnections()
 		}
 	}
 	r.sources, r.members = next, members

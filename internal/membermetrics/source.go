@@ -3,12 +3,14 @@ package membermetrics
 import (
 	"compress/gzip"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
+	"sync"
 	"syscall"
 	"time"
 
@@ -34,8 +36,8 @@ var (
 // source is a target with its connections and its latest metrics.
 type source struct {
 	url       string
-	client    *http.Client
-	anonymous bool // only the metrics themselves identify the member
+	client    func() *http.Client // made on first use: with TLS, conn is usually enough
+	anonymous bool                // only the metrics themselves identify the member
 
 	// The Reader's mu guards what follows.
 	member  cluster.ID // 0 while it is unknown
@@ -47,10 +49,16 @@ type source struct {
 	waiting []chan<- struct{} // callers of identify that wait for the request in progress
 }
 
-// newSource creates the source of a target. It does not follow redirects, which could lead
-// anywhere.
+// newSource creates the source of a target.
 func (r *Reader) newSource(t Target) *source {
 	s := &source{url: t.URL, member: t.Member, anonymous: t.Member == 0}
+	s.client = sync.OnceValue(func() *http.Client { return r.newClient(s, t.TLS) })
+	return s
+}
+
+// newClient creates the client of a source. It does not follow redirects, which could lead
+// anywhere.
+func (r *Reader) newClient(s *source, secure *tls.Config) *http.Client {
 	d := net.Dialer{Timeout: r.opts.DialTimeout}
 	d.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
 		r.mu.Lock()
@@ -64,18 +72,18 @@ func (r *Reader) newSource(t Target) *source {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		return etcd.DialHost(ctx, &d, network, address)
 	}
-	if network, socket := etcd.Network(t.URL); network == "unix" {
+	if network, socket := etcd.Network(s.url); network == "unix" {
 		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return d.DialContext(ctx, network, socket) }
 	}
-	s.client = &http.Client{
+	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: dial, TLSClientConfig: t.TLS,
+			DialContext: dial, TLSClientConfig: secure,
 			MaxIdleConnsPerHost: 1, MaxConnsPerHost: 4, IdleConnTimeout: 90 * time.Second,
 			DisableCompression: true, // compressing costs etcd a third more CPU
 			// Without TLS, a connection is cheaper to open than to keep: that takes two
 			// goroutines and their buffers for each of perhaps a thousand members. With TLS, each
 			// handshake would cost both sides a millisecond.
-			DisableKeepAlives: t.TLS == nil,
+			DisableKeepAlives: secure == nil,
 			ReadBufferSize:    readBuffer, WriteBufferSize: writeBuffer, MaxResponseHeaderBytes: 64 << 10,
 			ResponseHeaderTimeout: r.opts.Timeout,
 		},
@@ -83,7 +91,6 @@ func (r *Reader) newSource(t Target) *source {
 			return http.ErrUseLastResponse
 		},
 	}
-	return s
 }
 
 // open requests the metrics. The body is limited in size and must be closed.
@@ -126,7 +133,7 @@ func (r *Reader) request(s *source, req *http.Request) (*http.Response, error) {
 	}
 	r.mu.Unlock()
 	if conn == nil {
-		return s.client.Do(req)
+		return s.client().Do(req)
 	}
 	resp, err := conn.Get(req.Context(), req.URL.Path)
 	if err != nil || resp.StatusCode == http.StatusOK {
@@ -136,7 +143,7 @@ func (r *Reader) request(s *source, req *http.Request) (*http.Response, error) {
 	r.mu.Lock()
 	s.apart = true
 	r.mu.Unlock()
-	return s.client.Do(req)
+	return s.client().Do(req)
 }
 
 // limited is a body that returns an error when it exceeds its size limit.

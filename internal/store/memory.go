@@ -49,7 +49,8 @@ type Memory struct {
 	latest   cluster.Verdict // zero before the first round
 	changes  ring[cluster.Change]
 	points   trail
-	taken    int // total number of points taken
+	pointed  time.Time // start of the round of the newest point
+	taken    int       // total number of points taken
 	seats    roll[cluster.ID, seat]
 	rejected roll[string, map[string]uint64] // by member label, then field
 	epoch    time.Time                       // time of the first sample; the others are relative to it
@@ -75,10 +76,8 @@ func (m *Memory) Resize(points, changes int) {
 	points, changes = cmp.Or(points, defaultPoints), cmp.Or(changes, defaultChanges)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if points != m.points.times.max {
-		m.points.keep(points)
-		m.points.times.resize(points)
-	}
+	m.points.max = points
+	m.points.keep(points)
 	if changes != m.changes.max {
 		m.changes.resize(changes)
 	}
@@ -88,7 +87,7 @@ func (m *Memory) Resize(points, changes int) {
 func (m *Memory) Room() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.points.times.max
+	return m.points.max
 }
 
 // Record stores the verdict of one round and returns the changes that it shows.

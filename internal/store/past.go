@@ -34,11 +34,13 @@ func (p *Point) Rows() []Row {
 // PointsOf converts rows to points for charts. Each point shows the worst value
 // of its period, so that an outage of a minute is visible in the chart of a year.
 func PointsOf(rows []Row) []Point {
-	rows = slices.SortedFunc(slices.Values(rows), func(a, b Row) int {
-		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member))
-	})
+	sorted := make([]*Row, len(rows)) // rows are large
+	for i := range rows {
+		sorted[i] = &rows[i]
+	}
+	slices.SortFunc(sorted, func(a, b *Row) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member)) })
 	var points []Point
-	for _, r := range rows {
+	for _, r := range sorted {
 		if len(points) == 0 || !points[len(points)-1].At.Equal(r.At) {
 			points = append(points, Point{At: r.At})
 		}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -37,14 +38,15 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := &m.latest
-	if last := m.points.times.last(); v.Start.IsZero() || last != nil && !v.Start.After(*last) {
+	if v.Start.IsZero() || !v.Start.After(m.pointed) {
 		return Point{}, false
 	}
-	before, rows := m.points.newest, pack(pointOf(v, disks))
+	before, rows := m.points.newest.rows, pack(pointOf(v, disks))
 	m.points.push(v.Start, rows)
+	m.pointed = v.Start
 	m.taken++
 	var due []cluster.ID
-	turns := min(max(growthTurns, m.points.times.n/growthShare), growthLongest)
+	turns := min(max(growthTurns, m.points.n/growthShare), growthLongest)
 	for i, r := range rows[1:] {
 		if s := m.seats.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%turns == 0) {
 			due = append(due, r.id)
@@ -69,7 +71,7 @@ func (m *Memory) estimateGrowth(members []cluster.ID) {
 	}
 	sizes := make(map[cluster.ID][]cluster.SizePoint, len(members))
 	for _, id := range members {
-		sizes[id] = make([]cluster.SizePoint, 0, m.points.times.n)
+		sizes[id] = make([]cluster.SizePoint, 0, m.points.n)
 	}
 	for at, rows := range m.points.all {
 		for _, r := range rows {
@@ -89,11 +91,16 @@ func (m *Memory) Refill(points []Point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	own := m.points
-	m.points = trail{times: ring[time.Time]{max: own.times.max}}
+	m.points = trail{max: own.max}
+	for first := range own.all {
+		points = points[:sort.Search(len(points), func(i int) bool { return !points[i].At.Before(first) })]
+		break
+	}
 	for _, p := range points {
-		if own.times.n == 0 || p.At.Before(*own.times.at(0)) {
-			m.points.push(p.At, pack(p))
-		}
+		m.points.push(p.At, pack(p))
+	}
+	if own.n == 0 {
+		m.pointed = m.points.newest.at
 	}
 	for at, rows := range own.all {
 		m.points.push(at, slices.Clone(rows))

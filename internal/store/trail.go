@@ -14,36 +14,61 @@ type row struct {
 	packed
 }
 
+// moment is a point as a trail keeps it.
+type moment struct {
+	at   time.Time
+	rows []row
+}
+
 // trail keeps the last points, each as its differences from the one before. Few figures change
-// within seconds, and those by little, so this takes about a third of the memory of whole
-// points. A trail with only times.max set is empty and ready to use.
+// within seconds, and those by little, so this takes about a quarter of the memory of whole
+// points. A trail with only max set is empty and ready to use.
 type trail struct {
-	times   ring[time.Time] // whole: their monotonic readings keep a step of the clock out of growth
-	dropped []row           // the point before the oldest
-	deltas  []byte          // lead from dropped to newest
-	newest  []row
+	max, n  int
+	dropped moment      // the point before the oldest
+	deltas  []byte      // lead from dropped to newest
+	whole   []time.Time // of the points whose time does not follow from the one before
+	newest  moment
 }
 
 // push adds a point, and drops the oldest if there is no room. It keeps rows.
 func (t *trail) push(at time.Time, rows []row) {
-	t.keep(t.times.max - 1)
-	t.times.push(at)
-	t.deltas, t.newest = appendDelta(t.deltas, t.newest, rows), rows
+	t.keep(t.max - 1)
+	step := at.Round(0).Sub(t.newest.at) // on the wall clock
+	if next := t.newest.at.Add(step); step != 0 && alike(next, at) {
+		at = next
+	} else {
+		step, t.whole = 0, append(t.whole, at)
+	}
+	t.deltas = appendDelta(binary.AppendVarint(t.deltas, int64(step)), t.newest.rows, rows)
+	t.newest = moment{at, rows}
+	t.n++
+}
+
+// alike reports whether a can stand for b. Their monotonic readings, which keep a step of the
+// clock out of growth, may differ by a millisecond.
+func alike(a, b time.Time) bool {
+	monotonic := func(t time.Time) bool { return t != t.Round(0) }
+	return a.Round(0).Equal(b) && a.Location() == b.Location() && monotonic(a) == monotonic(b) && a.Sub(b).Abs() < time.Millisecond
 }
 
 // keep drops all but the newest n points.
 func (t *trail) keep(n int) {
-	for t.times.n > n {
-		t.times.pop()
-		t.dropped, t.deltas = applyDelta(t.dropped, t.deltas)
+	for ; t.n > n; t.n-- {
+		step, size := binary.Varint(t.deltas)
+		if t.dropped.at = t.dropped.at.Add(time.Duration(step)); step == 0 {
+			t.dropped.at, t.whole = t.whole[0], t.whole[1:]
+		}
+		t.dropped.rows, t.deltas = applyDelta(t.dropped.rows, t.deltas[size:])
 	}
 }
 
 // all yields the points, oldest first. The rows of one are overwritten by the next.
 func (t *trail) all(yield func(time.Time, []row) bool) {
-	rows, deltas := slices.Clone(t.dropped), t.deltas
-	for i := range t.times.n {
-		if rows, deltas = applyDelta(rows, deltas); !yield(*t.times.at(i), rows) {
+	rest := *t
+	rest.dropped.rows = slices.Clone(t.dropped.rows)
+	for rest.n > 0 {
+		if rest.keep(rest.n - 1); !yield(rest.dropped.at, rest.dropped.rows) {
 			return
 		}
 	}

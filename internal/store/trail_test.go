@@ -17,7 +17,7 @@ func FuzzTrail(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, seed uint64, room uint8) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		kept := trail{times: ring[time.Time]{max: int(room) + 1}}
+		kept := trail{max: int(room) + 1}
 		var pushed [][]row
 		for n := range 300 {
 			rows := make([]row, 1+random.IntN(5))
@@ -43,9 +43,43 @@ func FuzzTrail(f *testing.F) {
 	})
 }
 
+// Times come back as they were pushed, also from an archive, which has no monotonic readings.
+func TestTrailKeepsTimes(t *testing.T) {
+	now := time.Now()
+	past := now.Round(0).Add(-time.Hour)
+	times := []time.Time{
+		{}, past.UTC(), past.Add(time.Nanosecond).UTC(), past.Add(time.Second), past.Add(time.Second), past.Add(-time.Minute),
+		now, now.Add(10 * time.Second), now.Add(20 * time.Second), past.AddDate(1000, 0, 0),
+	}
+	for room := 1; room <= len(times); room++ {
+		kept := trail{max: room}
+		for _, when := range times {
+			kept.push(when, []row{{}})
+		}
+		var got []time.Time
+		for when := range kept.all {
+			got = append(got, when)
+		}
+		if want := times[len(times)-room:]; !slices.Equal(got, want) {
+			t.Errorf("got  %v\nwant %v", got, want)
+		}
+	}
+}
+
+// Times that were read from the clock follow from each other.
+func TestTrailKeepsFewTimesWhole(t *testing.T) {
+	kept := trail{max: 1000}
+	for n := range kept.max {
+		kept.push(time.Now().Add(time.Duration(n)*time.Second), []row{{}})
+	}
+	if n := len(kept.whole); n > kept.max/10 { // a busy machine may pause between reading its two clocks
+		t.Errorf("%d of %d times are kept whole", n, kept.n)
+	}
+}
+
 func TestTrailIsSmall(t *testing.T) {
 	points := full(3).points // sizes change with every point
-	if each := cap(points.deltas) / points.times.n; each > 24 {
-		t.Errorf("a point of three members takes %d bytes, want at most 24", each)
+	if each := cap(points.deltas) / points.n; each > 30 {
+		t.Errorf("a point of three members takes %d bytes with its time, want at most 30", each)
 	}
 }
