@@ -91,7 +91,7 @@ func (a *api) history(q *question) (any, error) {
 	}
 	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(most, fewPoints), Aggregate: store.Aggregate(aggregate)}
 	past, cut := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
-	if a.older(source, from, points) {
+	if a.Archive != nil && (source == "storage" || source != "memory" && !store.Reach(points, from)) {
 		if past, cut, err = a.newest(q, span, points); err != nil {
 			return nil, err
 		}

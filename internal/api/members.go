@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -75,7 +74,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	state, listed := view.Health.Members[m.Label], cluster.Listed(v.List, m.ID)
 	a := member{
 		ID: m.ID.String(), Name: m.Label, PeerURLs: orNone(listed.PeerURLs), ClientURLs: orNone(listed.ClientURLs), State: cmp.Or(state, cluster.HealthUnknown), IsHealthy: state == cluster.Healthy,
-		IsLearner: m.Learner, IsStarted: m.Started, Alarms: alarmsOf(m), Unavailable: gaps{},
+		IsLearner: m.Learner, IsStarted: m.Started, Alarms: orNone(m.Raised()), Unavailable: gaps{},
 		Errors: slices.DeleteFunc(errorsOf(v), func(e endpointError) bool { return e.Member != m.Label }),
 	}
 	g, silent := &a.Unavailable, whySilent(m, a.Errors)
@@ -95,11 +94,6 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.Quota = finite(g, "quota_bytes", s.quota, "neither the member nor the configuration has a quota")
 	a.CertExpires = known(g, "cert_expires_at", certificateOf(view, a.ClientURLs), "the member presented no certificate")
 	return a
-}
-
-// alarmsOf returns the active alarms of a member, sorted.
-func alarmsOf(m *cluster.Member) []string {
-	return orNone(slices.DeleteFunc(slices.Sorted(maps.Keys(m.Alarms)), func(kind string) bool { return !m.Alarms[kind] }))
 }
 
 // whySilent says why a member's own data is unknown.

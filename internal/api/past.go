@@ -13,22 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
-const (
-	// fewPoints is the approximate number of points of a series from the archive if
-	// the request has no step.
-	fewPoints = 1000
-	// near is the gap before the first point in memory that is not worth filling from
-	// the archive.
-	near = time.Minute
-)
-
-// older reports whether history since from needs the archive.
-func (a *api) older(source string, from time.Time, points []store.Point) bool {
-	if a.Archive == nil || source == "memory" {
-		return false
-	}
-	return source == "storage" || len(points) == 0 || points[0].At.Sub(from) > near
-}
+// fewPoints is the approximate number of points of a series from the archive if
+// the request has no step.
+const fewPoints = 1000
 
 // past reads the archive, and adds the latest points, which are only in memory.
 func (a *api) past(q *question, span store.Span, points []store.Point) (store.Past, error) {
@@ -36,8 +23,7 @@ func (a *api) past(q *question, span store.Span, points []store.Point) (store.Pa
 	if err != nil {
 		return past, unavailable(err)
 	}
-	points = slices.DeleteFunc(slices.Clone(points), func(p store.Point) bool { return p.At.Before(past.Until) })
-	past.Rows = store.Merge(append(past.Rows, rowsOf(points)...), time.Time{}, past.Step)
+	past.Rows = store.Merge(append(past.Rows, rowsOf(past.Newer(points))...), time.Time{}, past.Step)
 	return past, nil
 }
 

@@ -177,17 +177,8 @@ func versions(v *cluster.Verdict) []string {
 // alarms returns the active alarms, each with the time of its event.
 func (a *api) alarms(v *cluster.Verdict) []alarmStatus {
 	list := []alarmStatus{}
-	add := func(id cluster.ID, label, kind string) {
-		list = append(list, alarmStatus{Type: kind, MemberID: id.String(), MemberName: label})
-	}
-	for i := range v.Members {
-		m := &v.Members[i]
-		for _, kind := range alarmsOf(m) {
-			add(m.ID, m.Label, kind)
-		}
-	}
-	for _, stray := range v.StrayAlarms {
-		add(stray.Member, v.StrayLabel(stray.Member), stray.Type)
+	for alarm, label := range v.ActiveAlarms {
+		list = append(list, alarmStatus{Type: alarm.Type, MemberID: alarm.Member.String(), MemberName: label})
 	}
 	if len(list) == 0 {
 		return list

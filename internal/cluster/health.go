@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -279,10 +278,8 @@ func (a *assessment) tolerance() {
 }
 
 func (a *assessment) member(m *Member) {
-	for _, kind := range slices.Sorted(maps.Keys(m.Alarms)) {
-		if m.Alarms[kind] {
-			a.alarm(m.Label, kind)
-		}
+	for _, kind := range m.Raised() {
+		a.alarm(m.Label, kind)
 	}
 	switch {
 	case !m.Started:

@@ -1,5 +1,7 @@
 package cluster
 
+import "math"
+
 // Quota is the maximum size of a member's database.
 type Quota struct {
 	Bytes  float64 // +Inf for no limit
@@ -12,6 +14,27 @@ const (
 	QuotaFromMetrics = "metrics" // the member's own metrics
 	QuotaFromConfig  = "config"  // our configuration
 )
+
+const (
+	// DefaultQuota is etcd's quota if none is set, in bytes.
+	DefaultQuota = 2 << 30
+	// MaxBytes is the limit of believable sizes: no database is larger than a pebibyte.
+	MaxBytes = 1 << 50
+)
+
+// QuotaOfFlag returns the bytes that a value of etcd's flag --quota-backend-bytes stands for:
+// DefaultQuota for 0, and +Inf for a negative one. It is unknown if the value is impossible.
+func QuotaOfFlag(v float64) Opt[float64] {
+	switch {
+	case math.IsNaN(v) || v > MaxBytes:
+		return Opt[float64]{}
+	case v < 0:
+		return Known(math.Inf(1))
+	case v == 0:
+		return Known[float64](DefaultQuota)
+	}
+	return Known(v)
+}
 
 // QuotaOf returns the quota of a member that answered with st. It comes from the first
 // source that has it: Status, the member's own metrics, our configuration (in bytes, 0

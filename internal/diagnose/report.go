@@ -152,12 +152,9 @@ func New(in Input) Report {
 
 func memberOf(v *fleet.View, m *cluster.Member) Member {
 	out := Member{Name: m.Label, ID: m.ID.String(), Role: "voter", Health: v.Health.Members[m.Label]}
-	for kind, raised := range m.Alarms {
-		if raised {
-			out.Alarms = append(out.Alarms, cluster.SafeLabel(kind))
-		}
+	for _, kind := range m.Raised() {
+		out.Alarms = append(out.Alarms, cluster.SafeLabel(kind))
 	}
-	slices.Sort(out.Alarms)
 	if st := m.Status; st != nil {
 		out.Version, out.Role = cluster.SafeLabel(st.Version), "follower"
 		out.DatabaseSize, out.DatabaseInUse = number(st.DBSize), number(st.DBInUse)

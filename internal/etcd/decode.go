@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -13,14 +12,12 @@ import (
 )
 
 const (
-	maxBytes    = 1 << 50 // bytes; no database is larger than a pebibyte
-	maxIndex    = 1 << 62 // no raft index or term gets this high
-	maxVersion  = 32      // bytes of a version to keep
-	maxName     = 256     // bytes of a member's name to keep
-	maxURLs     = 8       // URLs of one member to keep
-	maxURL      = 512     // bytes; longer URLs are dropped
-	maxAlarms   = 64      // alarms in one response to read
-	defaultSize = 2 << 30 // bytes; etcd's quota if none is set
+	maxIndex   = 1 << 62 // no raft index or term gets this high
+	maxVersion = 32      // bytes of a version to keep
+	maxName    = 256     // bytes of a member's name to keep
+	maxURLs    = 8       // URLs of one member to keep
+	maxURL     = 512     // bytes; longer URLs are dropped
+	maxAlarms  = 64      // alarms in one response to read
 )
 
 // statusOf converts a response to facts. An impossible number is treated as
@@ -86,7 +83,7 @@ func index(v uint64, field string, reject func(string)) cluster.Opt[uint64] {
 }
 
 func size(v int64, field string, reject func(string)) cluster.Opt[int64] {
-	if v < 0 || v > maxBytes {
+	if v < 0 || v > cluster.MaxBytes {
 		reject(field)
 		return cluster.Opt[int64]{}
 	}
@@ -94,22 +91,16 @@ func size(v int64, field string, reject func(string)) cluster.Opt[int64] {
 }
 
 // quotaOf reads the quota, which Status includes since 3.6 and reports correctly
-// since 3.6.6. It is the value of the flag: 0 means etcd's default, a negative
-// value means no limit.
+// since 3.6.6.
 func quotaOf(version string, quota int64, reject func(string)) cluster.Opt[float64] {
 	if !cluster.AtLeast(version, 3, 6, 6) {
 		return cluster.Opt[float64]{}
 	}
-	switch {
-	case quota < 0:
-		return cluster.Known(math.Inf(1))
-	case quota == 0:
-		return cluster.Known[float64](defaultSize)
-	case quota > maxBytes:
+	size := cluster.QuotaOfFlag(float64(quota))
+	if !size.OK {
 		reject("dbSizeQuota")
-		return cluster.Opt[float64]{}
 	}
-	return cluster.Known(float64(quota))
+	return size
 }
 
 // alarmText matches an alarm in Status.errors. It is the debug string of a

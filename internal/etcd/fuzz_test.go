@@ -168,7 +168,7 @@ func wantPossible(t *testing.T, r *pb.StatusResponse) {
 		return
 	}
 	for _, size := range []cluster.Opt[int64]{s.DBSize, s.DBInUse} {
-		if size.OK && (size.V < 0 || size.V > maxBytes) {
+		if size.OK && (size.V < 0 || size.V > cluster.MaxBytes) {
 			t.Errorf("a size of %d", size.V)
 		}
 	}

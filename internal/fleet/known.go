@@ -15,15 +15,8 @@ import (
 // after that, this is one event. known is immutable; its zero value is empty.
 type known struct {
 	split   cluster.SplitBrain
-	alarms  map[alarm]string // raised alarms, with the label of the member
+	alarms  map[cluster.Alarm]string // raised alarms, with the label of the member
 	members map[cluster.ID]knownMember
-}
-
-// alarm identifies its member by ID: if a member is removed, its alarm stays, but
-// the label is lost.
-type alarm struct {
-	member cluster.ID
-	kind   string
 }
 
 type knownMember struct {
@@ -75,21 +68,9 @@ func newer[T any](before, now cluster.Opt[T]) cluster.Opt[T] {
 
 // alarmsOf returns the raised alarms. reported is false if no member reported its
 // alarms.
-func alarmsOf(v cluster.Verdict) (raised map[alarm]string, reported bool) {
-	raised = map[alarm]string{}
-	for i := range v.Members {
-		m := &v.Members[i]
-		reported = reported || m.Alarms != nil
-		for kind, is := range m.Alarms {
-			if is {
-				raised[alarm{m.ID, kind}] = m.Label
-			}
-		}
-	}
-	for _, a := range v.StrayAlarms {
-		raised[alarm{a.Member, a.Type}] = v.StrayLabel(a.Member)
-	}
-	return raised, reported
+func alarmsOf(v cluster.Verdict) (raised map[cluster.Alarm]string, reported bool) {
+	reported = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
+	return maps.Collect(v.ActiveAlarms), reported
 }
 
 // stateEvents returns an event for each state that differs from the last known
@@ -161,20 +142,20 @@ func (t transition) alarmEvents() []event {
 		return nil
 	}
 	var events []event
-	sorted := func(alarms map[alarm]string) []alarm {
-		return slices.SortedFunc(maps.Keys(alarms), func(a, b alarm) int {
-			return cmp.Or(cmp.Compare(alarms[a], alarms[b]), cmp.Compare(a.kind, b.kind))
+	sorted := func(alarms map[cluster.Alarm]string) []cluster.Alarm {
+		return slices.SortedFunc(maps.Keys(alarms), func(a, b cluster.Alarm) int {
+			return cmp.Or(cmp.Compare(alarms[a], alarms[b]), cmp.Compare(a.Type, b.Type))
 		})
 	}
 	for _, a := range sorted(now) {
 		if _, known := t.known.alarms[a]; !known {
-			events = append(events, newEvent(store.AlarmRaised, now[a], now[a]+" has raised the alarm "+a.kind, slog.String("alarm", a.kind)))
+			events = append(events, newEvent(store.AlarmRaised, now[a], now[a]+" has raised the alarm "+a.Type, slog.String("alarm", a.Type)))
 		}
 	}
 	for _, a := range sorted(t.known.alarms) {
 		if _, still := now[a]; !still {
 			label := t.known.alarms[a]
-			events = append(events, newEvent(store.AlarmCleared, label, "The alarm "+a.kind+" of "+label+" is cleared", slog.String("alarm", a.kind)))
+			events = append(events, newEvent(store.AlarmCleared, label, "The alarm "+a.Type+" of "+label+" is cleared", slog.String("alarm", a.Type)))
 		}
 	}
 	return events

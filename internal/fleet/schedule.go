@@ -50,11 +50,9 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
 	}
 	wg.Go(func() { m.refill(ctx, w.MetricsInterval) })
-	wg.Go(func() {
-		if w.HashInterval > 0 {
-			m.compareHashesEvery(ctx, w.HashInterval)
-		}
-	})
+	if w.HashInterval > 0 {
+		background.Repeat(ctx, &wg, w.HashInterval, func() time.Duration { return m.checkHashes(ctx, w.HashInterval) })
+	}
 	wg.Go(func() { m.watchKeys(ctx, w.KeyPrefixes) })
 	m.tick(ctx, w, turn)
 	wg.Wait()
@@ -155,26 +153,18 @@ func (m *monitor) observeUnlessRecent(ctx context.Context, interval time.Duratio
 	return interval
 }
 
-// compareHashesEvery compares the members' data once per interval. With large
-// databases this takes a while, and nothing else waits for it.
-func (m *monitor) compareHashesEvery(ctx context.Context, interval time.Duration) {
-	next := time.NewTicker(interval)
-	defer next.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-next.C:
-			err := m.compareHashes(ctx)
-			switch {
-			case err == nil, ctx.Err() != nil:
-			case errors.Is(err, observe.ErrCompacted):
-				m.log.Debug("hashes are not compared", "err", err) // the result of the last comparison is more useful
-			default:
-				m.log.Warn("comparison of hashes is incomplete", "err", err)
-			}
-		}
+// checkHashes compares the members' data, and returns the time until that is due again. With
+// large databases it takes a while, and nothing else waits for it.
+func (m *monitor) checkHashes(ctx context.Context, interval time.Duration) time.Duration {
+	began := time.Now()
+	switch err := m.compareHashes(ctx); {
+	case err == nil, ctx.Err() != nil:
+	case errors.Is(err, observe.ErrCompacted):
+		m.log.Debug("hashes are not compared", "err", err) // the result of the last comparison is more useful
+	default:
+		m.log.Warn("comparison of hashes is incomplete", "err", err)
 	}
+	return time.Until(began.Add(interval))
 }
 
 // compareHashes stores the result even if some members are missing from it.

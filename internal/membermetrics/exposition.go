@@ -22,9 +22,6 @@ const (
 	maxDigestSeries = 240
 	// maxCount is the maximum value of a counter, so that sums cannot overflow.
 	maxCount = 1 << 53
-
-	maxQuota     = 1 << 50 // no database is larger than a pebibyte
-	defaultQuota = 2 << 30 // etcd's default quota, in bytes
 )
 
 // exposition holds the parsed parts of a member's metrics.
@@ -138,23 +135,9 @@ func (p *parser) line(l []byte) {
 		}
 	case quotaMetric:
 		if v, ok := p.parseSeries(rest); ok {
-			p.quota = quotaOf(v)
+			p.quota = cluster.QuotaOfFlag(v)
 		}
 	}
-}
-
-// quotaOf interprets the value of etcd's quota flag: negative means no limit, 0 means the default.
-// Impossible values are unknown.
-func quotaOf(v float64) cluster.Opt[float64] {
-	switch {
-	case math.IsNaN(v) || v > maxQuota:
-		return cluster.Opt[float64]{}
-	case v < 0:
-		return cluster.Known(math.Inf(1))
-	case v == 0:
-		return cluster.Known[float64](defaultQuota)
-	}
-	return cluster.Known(v)
 }
 
 func (p *parser) take(n native, rest []byte) {

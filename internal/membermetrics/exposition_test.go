@@ -232,7 +232,7 @@ func FuzzQuota(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		e, err := parse(strings.NewReader("process_open_fds 7\n" + text))
-		if v := e.quota.V; err == nil && e.quota.OK && !(v > 0 && (v <= maxQuota || math.IsInf(v, 1))) {
+		if v := e.quota.V; err == nil && e.quota.OK && !(v > 0 && (v <= cluster.MaxBytes || math.IsInf(v, 1))) {
 			t.Errorf("%q gives a quota of %v", text, v)
 		}
 	})

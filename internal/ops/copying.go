@@ -11,10 +11,6 @@ import (
 // snapshot that is not needed as a backup.
 const copyShare = 0.9
 
-// usualQuota is etcd's default. Before 3.6, the quota is only known from the members' own metrics,
-// which k3s and RKE2 serve elsewhere.
-const usualQuota = 2 << 30
-
 // Copyable returns an error if a snapshot could fill a database. While it is sent, the member
 // reuses no pages that it frees, so that the database grows by everything that is written. That is
 // nothing while the alarm NOSPACE is raised.
@@ -28,12 +24,13 @@ func (f *Facts) Copyable() error {
 			continue // no snapshot can come from it
 		}
 		quota, size := f.Quotas[m.ID].Bytes, float64(m.Status.DBInUse.V)
-		if size <= copyShare*cmp.Or(quota, usualQuota) {
+		// Before 3.6, only the members' own metrics have the quota, and k3s and RKE2 serve those elsewhere.
+		if size <= copyShare*cmp.Or(quota, cluster.DefaultQuota) {
 			continue
 		}
 		if quota == 0 {
 			return fmt.Errorf("keys and their history already take %s on %s, whose quota is not known and by default %s: set db_quota_bytes in the configuration of the cluster",
-				cluster.Bytes(size), m.Label, cluster.Bytes(usualQuota))
+				cluster.Bytes(size), m.Label, cluster.Bytes(cluster.DefaultQuota))
 		}
 		return fmt.Errorf("keys and their history already take %s of a quota of %s on %s", cluster.Bytes(size), cluster.Bytes(quota), m.Label)
 	}

@@ -89,12 +89,7 @@ func (f *Facts) well(except ...cluster.ID) []*cluster.Member {
 
 // alarms returns the alarms of that type, including those of removed members.
 func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
-	for i := range f.Members {
-		if f.Members[i].Alarms[kind] {
-			list = append(list, cluster.Alarm{Member: f.Members[i].ID, Type: kind})
-		}
-	}
-	for _, a := range f.StrayAlarms {
+	for a := range f.ActiveAlarms {
 		if a.Type == kind {
 			list = append(list, a)
 		}

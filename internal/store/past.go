@@ -119,6 +119,17 @@ type Past struct {
 	Partial bool
 }
 
+// Newer returns those of the points in memory that the archive did not have yet.
+func (p *Past) Newer(points []Point) []Point {
+	return slices.DeleteFunc(slices.Clone(points), func(point Point) bool { return point.At.Before(p.Until) })
+}
+
+// Reach reports whether the points in memory go back so close to from that the rest is not
+// worth asking an archive for.
+func Reach(points []Point, from time.Time) bool {
+	return len(points) > 0 && points[0].At.Sub(from) <= time.Minute
+}
+
 // Archive is history that outlives the process. It may be slow or unavailable.
 type Archive interface {
 	Past(ctx context.Context, s Span) (Past, error)

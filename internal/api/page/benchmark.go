@@ -16,9 +16,10 @@ type benchmarks struct {
 }
 
 type benchmarkRow struct {
-	ID, Type, Clock, By, State, Rate, P50, P99, Errors, Bottleneck string
+	jobs.Run
 
-	Running bool
+	Clock, Rate, P50, P99, Errors, Bottleneck string
+	Running                                   bool
 }
 
 // shownBenchmarks is how many runs the table has at most.
@@ -33,10 +34,7 @@ func benchmarksOf(runs []jobs.Run, admin bool, now time.Time) benchmarks {
 		return tookSeconds(cluster.Known(*v))
 	}
 	for _, run := range runs[:min(len(runs), shownBenchmarks)] {
-		row := benchmarkRow{
-			ID: run.ID, Type: run.Type, Clock: clock(run.Started, now), By: run.By, State: run.State, Running: run.State == "running",
-			Rate: unknown, P50: unknown, P99: unknown, Errors: unknown,
-		}
+		row := benchmarkRow{Run: run, Clock: clock(run.Started, now), Running: run.State == "running", Rate: unknown, P50: unknown, P99: unknown, Errors: unknown}
 		if p := run.Progress; p != nil && p.Throughput > 0 {
 			row.Rate = count(float64(int64(p.Throughput)))
 		}

@@ -17,10 +17,10 @@ const (
 	// roundWait is how long a page waits for a round before it shows the members
 	// that have not responded as failed. The round continues without the page.
 	roundWait = 3 * time.Second
-	// glance is how long a page waits for a round before it shows what is already
+	// firstWait is how long a page waits for a round before it shows what is already
 	// certain: a refused connection is known at once, but the round takes two
 	// more seconds to find out what that means for the quorum.
-	glance = 250 * time.Millisecond
+	firstWait = 250 * time.Millisecond
 )
 
 // live keeps open pages up to date: one round every 2 s for each cluster that is
@@ -90,12 +90,12 @@ func (l *live) follow(ctx context.Context, name string, w *watch, start time.Dur
 		pause, cancel := context.WithDeadline(ctx, began.Add(pace))
 		l.fleet.AwaitBreak(pause, name)
 		cancel()
-		wait = time.Until(began.Add(glance)) // a flapping member must not cause rounds without a pause
+		wait = time.Until(began.Add(firstWait)) // a flapping member must not cause rounds without a pause
 	}
 }
 
 // ask publishes the result of a round, or what is known once roundWait has run out.
-// If the round takes longer than a glance, what is already certain is published first.
+// If the round takes longer than firstWait, what is already certain is published first.
 func (l *live) ask(ctx context.Context, name string, w *watch) {
 	// No deadline: it would apply to the round, which others share.
 	asking, cancel := context.WithCancel(ctx)
@@ -110,13 +110,13 @@ func (l *live) ask(ctx context.Context, name string, w *watch) {
 		}
 		over <- &view
 	}()
-	glances := time.NewTicker(glance)
-	defer glances.Stop()
+	waiting := time.NewTicker(firstWait)
+	defer waiting.Stop()
 	for {
 		select {
-		case <-glances.C:
+		case <-waiting.C:
 			if view, ok := l.fleet.SoFar(name); ok && view.Conclusive() {
-				glances.Stop()
+				waiting.Stop()
 				l.publish(w, &view)
 			}
 		case view := <-over:
@@ -152,11 +152,11 @@ func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
 }
 
 // now returns a View for a page that is being opened: a new one if it is available
-// within a glance, otherwise that of the last round.
+// within firstWait, otherwise that of the last round.
 func (l *live) now(ctx context.Context, name string) (fleet.View, error) {
 	names := []string{name}
 	defer l.look(names)()
-	ctx, cancel := context.WithTimeout(ctx, glance)
+	ctx, cancel := context.WithTimeout(ctx, firstWait)
 	defer cancel()
 	for {
 		views, changed := l.views(names)

@@ -136,11 +136,11 @@ func TestViewsBeforeTheEndOfARound(t *testing.T) {
 		soFar *fleet.View
 		after time.Duration
 	}{
-		"certain":       {viewOf(1), glance},
+		"certain":       {viewOf(1), firstWait},
 		"not known":     {&fleet.View{Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
 		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence / 2}}}}}, roundWait},
-		"gone":          {&fleet.View{Health: cluster.Health{Reasons: []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, glance},
-		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence}}}}}, glance},
+		"gone":          {&fleet.View{Health: cluster.Health{Reasons: []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, firstWait},
+		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence}}}}}, firstWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -162,7 +162,7 @@ func TestOpeningDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLive(&counted{takes: time.Minute})
 		began := time.Now()
-		if _, err := l.now(t.Context(), "prod"); err != nil || time.Since(began) > glance {
+		if _, err := l.now(t.Context(), "prod"); err != nil || time.Since(began) > firstWait {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})

@@ -39,7 +39,7 @@ func operationsOf(list []ops.Job, admin bool, now time.Time) operations {
 	for _, job := range list[:min(len(list), shownOperations)] {
 		row := operationRow{Job: job, Clock: clock(job.Created, now), Running: job.State == ops.Running, States: make([]string, len(job.Plan.Steps))}
 		if job.State == ops.Planned {
-			row.Planned = len(job.Plan.Refusals) == 0 && len(job.Plan.Steps) > 0
+			row.Planned = job.Plan.Allowed()
 			if now.Sub(job.Created) > ops.PlanAge {
 				row.State, row.Planned = "expired", false
 			}

@@ -320,20 +320,15 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 	return httpserver.Send(w, r, columns)
 }
 
-// near is the gap before the first point in memory that is not worth filling from
-// the archive.
-const near = time.Minute
-
 // older adds history that is no longer in memory. If the archive fails, the charts
 // show only what is in memory, and partial is set.
 func (p *pages) older(ctx context.Context, name string, span window, points []store.Point, events []store.Event) (_ []store.Point, _ []store.Event, partial bool) {
-	if p.Archive == nil || len(points) > 0 && points[0].At.Sub(span.From) <= near {
+	if p.Archive == nil || store.Reach(points, span.From) {
 		return points, events, false
 	}
 	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: chartPoints})
 	if err == nil {
-		points = slices.DeleteFunc(points, func(p store.Point) bool { return p.At.Before(past.Until) })
-		points = append(store.PointsOf(past.Rows), points...)
+		points = append(store.PointsOf(past.Rows), past.Newer(points)...)
 	}
 	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: chartEvents}
 	if len(events) > 0 {
