@@ -54,7 +54,7 @@ clusters:
 
 var sections = []struct{ file, about string }{
 	{exporterRules, "Requires only etcd-monitor. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the digest, which is on by default."},
-	{nativeRules, "Requires only etcd's own metrics (3.4 to 3.7), scraped from the members or through `/proxy` of etcd-monitor. Replaces etcd's mixin. Give the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. `via` is `proxy` for members that are scraped through etcd-monitor. EtcdServerAlarmActive requires etcd 3.6, and EtcdServerCPUHigh 3.6.16. Before 3.7, EtcdServerGRPCRequestsSlow requires `--metrics=extensive`."},
+	{nativeRules, "Requires only etcd's own metrics (3.4 to 3.7), scraped from the members or through `/proxy` of etcd-monitor. Replaces etcd's mixin. Give the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. `via` is `proxy` for members that are scraped through etcd-monitor. EtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires `--metrics=extensive`."},
 }
 
 // lasting returns how long the condition must last, and how long the alert

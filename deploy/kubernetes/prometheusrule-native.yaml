@@ -795,7 +795,7 @@ spec:
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # Silent for members that do not report how many CPUs they may use (builds
-        # before 3.6.16).
+        # before 3.6).
         - alert: EtcdServerCPUHigh
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
