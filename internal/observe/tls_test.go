@@ -65,7 +65,9 @@ func TestAdvertisesHTTP(t *testing.T) {
 	served, err := ca.Config(pair)
 	etcdtest.OK(t, err)
 	f := fake.New(t, 3)
-	f.Secure(served)
+	for _, s := range f.Servers() {
+		s.Secure(served)
+	}
 	for _, s := range f.Servers() {
 		s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
 			for _, m := range r.Members {
