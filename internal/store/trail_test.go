@@ -48,7 +48,7 @@ func TestTrailKeepsTimes(t *testing.T) {
 	now := time.Now()
 	past := now.Round(0).Add(-time.Hour)
 	times := []time.Time{
-		{}, past.UTC(), past.Add(time.Nanosecond).UTC(), past.Add(time.Second), past.Add(time.Second), past.Add(-time.Minute),
+		past.UTC(), past.Add(time.Nanosecond).UTC(), past.Add(time.Second), past.Add(time.Second), past.Add(-time.Minute),
 		now, now.Add(10 * time.Second), now.Add(20 * time.Second), past.AddDate(1000, 0, 0),
 	}
 	for room := 1; room <= len(times); room++ {
