@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
@@ -27,6 +29,10 @@ const (
 	// maxChain bounds how many certificates of one server are kept.
 	maxChain = 8
 )
+
+// rechecks spreads the handshakes of all clusters that only look at certificates. With RSA, each takes
+// milliseconds of CPU: a thousand within seconds would make the calls to healthy members time out.
+var rechecks = rate.NewLimiter(20, 50)
 
 // certificates holds the certificates last seen.
 type certificates struct {
@@ -111,11 +117,16 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	maps.DeleteFunc(certs.shown, func(url string, _ presented) bool {
 		return !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
 	})
-	for _, a := range addresses {
-		if Secure(a.URL) && (!a.Peer || !certs.shown[a.URL].lasting(time.Now())) {
-			d.background.Go(func() { d.shakeHands(a) })
+	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
+		return !Secure(a.URL) || a.Peer && certs.shown[a.URL].lasting(time.Now())
+	})
+	d.background.Go(func() {
+		for _, a := range addresses {
+			if rechecks.Wait(d.ctx) == nil {
+				d.background.Go(func() { d.shakeHands(a) })
+			}
 		}
-	}
+	})
 }
 
 // shakeHands opens a connection just for its handshake.

@@ -139,8 +139,16 @@ func (f *Fleet) Start() {
 		return
 	}
 	f.started = true
+	for range maxRefills { // history is loaded after the first rounds, whose handshakes need the CPU
+		f.refills <- struct{}{}
+	}
 	f.startLoops(nil)
 	f.work.Go(func() {
+		defer func() {
+			for range maxRefills {
+				<-f.refills
+			}
+		}()
 		monitors, release := f.acquire()
 		defer release()
 		paced(f.base, len(monitors), connectPace, func(i int) {

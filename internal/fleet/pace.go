@@ -11,9 +11,9 @@ const (
 	// other's CPU: that counts as the latency of their members, and each takes memory meanwhile.
 	abreast = 40
 	// roundPace is a little more than the CPU time of a round, and connectPace than that of a
-	// first one, with TLS handshakes.
+	// first one, with TLS handshakes and keys of RSA.
 	roundPace   = 2 * time.Millisecond
-	connectPace = 15 * time.Millisecond
+	connectPace = 30 * time.Millisecond
 	// paceShare: the last cluster is asked within this part of the caller's time.
 	paceShare = 16
 )

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -65,4 +66,31 @@ func TestRefillsTakeTurns(t *testing.T) {
 			t.Errorf("all have their history after %v, want five turns of a second", took)
 		}
 	})
+}
+
+// askedArchive calls a function for each request.
+type askedArchive struct {
+	partly
+
+	asked func()
+}
+
+func (a askedArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	a.asked()
+	return a.partly.Past(ctx, s)
+}
+
+// Loading history takes whole cores, which the first connections need.
+func TestRefillsWaitForTheFirstRounds(t *testing.T) {
+	t.Parallel()
+	distant, ready := fake.New(t, 1), make(chan bool, 1)
+	distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
+	var f *Fleet
+	f = New(Options{Archive: askedArchive{asked: func() { ready <- f.Ready() }}})
+	defer f.Stop()
+	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"blue": distant})))
+	f.Start()
+	if !<-ready {
+		t.Error("history was loaded before the first round had ended")
+	}
 }
