@@ -22,7 +22,9 @@ func TestSoakWatch(t *testing.T) {
 	watchHealthy(t, 10*time.Minute)
 }
 
-const watchInterval = 5 * time.Second
+// watchInterval is well below 5 s: if no scrape began within that time, a point of the history
+// makes a round of its own.
+const watchInterval = 3 * time.Second
 
 func watchHealthy(t *testing.T, length time.Duration) {
 	e := etcdtest.New(t, etcdtest.Options{})

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"crypto/x509"
 	"os"
 	"strings"
 	"testing"
@@ -173,6 +174,7 @@ func TestServerCertificates(t *testing.T) {
 	ca := copied(t, e.CA().File)
 	c := watch(t, e.Endpoints(), files(config.TLS{CAFile: ca}))
 	named := watch(t, e.Endpoints(), files(config.TLS{CAFile: ca, ServerName: "etcd.example"}))
+	_, _ = x509.SystemCertPool() // on a busy machine, loading them outlasts the timeout of a call
 	system := watch(t, e.Endpoints())
 	blind := watch(t, e.Endpoints(), files(config.TLS{InsecureSkipVerify: true}))
 
