@@ -24,12 +24,18 @@ func Compile(ctx context.Context, pkg, file string) error {
 // Tool returns the path of a tool that is pinned in tools/, and builds it if necessary.
 func Tool(t testing.TB, name string) string {
 	t.Helper()
+	if path, ok := tools.Load(name); ok {
+		return path.(string)
+	}
 	path, err := Script(t.Context(), "build.sh", name)
 	if err != nil {
 		t.Fatal(err)
 	}
+	tools.Store(name, path)
 	return path
 }
+
+var tools sync.Map // paths by name: the tests of the rules ask for promtool again and again
 
 // Script runs a script in tools/ and returns what it printed, without the final line break.
 // An error has the script's standard error.
