@@ -21,7 +21,7 @@ type moment struct {
 }
 
 // trail keeps the last points, each as its differences from the one before. Few figures change
-// within seconds, and those by little, so this takes about a quarter of the memory of whole
+// within seconds, and those by little, so this takes less than a third of the memory of whole
 // points. A trail with only max set is empty and ready to use.
 type trail struct {
 	max, n  int
