@@ -17,7 +17,7 @@ var layers = []struct {
 }{
 	{"text of files", []string{"internal/textfile"}},
 	{"basics", []string{
-		"docs", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/webclient", "api/etcd/v1alpha1",
+		"docs", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/socket", "internal/webclient", "api/etcd/v1alpha1",
 	}},
 	{"connections", []string{"internal/etcd"}},
 	{"observation", []string{"internal/observe"}},

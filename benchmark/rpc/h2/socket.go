@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+
+	sockets "github.com/etcd-monitor/etcd-monitor/internal/socket"
 )
 
 // socket is a TCP connection whose Write never blocks. Data that the kernel does
@@ -14,7 +16,6 @@ type socket struct {
 	net.Conn
 	raw     syscall.RawConn // if nil, the goroutine writes everything
 	attempt func(fd uintptr) bool
-	read    func(p []byte) (int, error)
 	wait    sync.WaitGroup
 	behind  atomic.Bool // whether the goroutine is running; changed only with the lock held
 
@@ -28,20 +29,16 @@ type socket struct {
 }
 
 func newSocket(c net.Conn) *socket {
-	s := &socket{Conn: c, drained: func(error) {}}
+	s := &socket{Conn: sockets.Direct(c), drained: func(error) {}}
 	if sc, ok := c.(syscall.Conn); ok {
 		s.raw, _ = sc.SyscallConn()
 	}
-	s.read = newReader(c, s.raw)
 	s.attempt = func(fd uintptr) bool {
-		s.n = writeNow(fd, s.p)
+		s.n = sockets.WriteNow(fd, s.p)
 		return true
 	}
 	return s
 }
-
-// Read implements net.Conn, for one goroutine at a time.
-func (s *socket) Read(p []byte) (int, error) { return s.read(p) }
 
 // Write implements net.Conn. It takes all of p.
 func (s *socket) Write(p []byte) (int, error) {
