@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
@@ -40,6 +41,8 @@ type monitor struct {
 	problems  problems
 
 	users sync.WaitGroup // callers that are using the monitor
+
+	queued atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
 
 	finder  backup.Finder // only watchBackups uses it
 	objects objects       // only watchBackups uses it
@@ -128,6 +131,7 @@ func (m *monitor) settings() (config.Cluster, Watch) {
 // observe waits for a round that starts after the call. If ctx ends first, it
 // returns a verdict on the answers so far.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
+	ctx = m.admission(ctx)
 	m.discovery.await(ctx)
 	return m.observer.Observe(ctx).Verdict
 }

@@ -91,7 +91,7 @@ type Fleet struct {
 	base    context.Context // of all background work
 	cancel  context.CancelFunc
 	ready   atomic.Bool
-	work    sync.WaitGroup // monitors that are closing, and the first round
+	work    sync.WaitGroup // monitors that are closing, and first rounds
 
 	applying sync.Mutex // held by Apply, so that only one runs at a time
 
@@ -142,22 +142,13 @@ func (f *Fleet) Start() {
 	for range maxRefills { // history is loaded after the first rounds, whose handshakes need the CPU
 		f.refills <- struct{}{}
 	}
-	f.startLoops(nil)
-	f.work.Go(func() {
-		defer func() {
-			for range maxRefills {
-				<-f.refills
-			}
-		}()
-		monitors, release := f.acquire()
-		defer release()
-		paced(f.base, len(monitors), connectPace, func(i int) {
-			ctx, cancel := context.WithTimeout(f.base, observeLimit)
-			defer cancel()
-			monitors[i].view(monitors[i].observe(ctx))
-		})
+	f.introduce(f.monitors, func() {
 		f.ready.Store(true)
+		for range maxRefills {
+			<-f.refills
+		}
 	})
+	f.startLoops(nil)
 }
 
 // Stop ends all work and closes all connections. It waits for that, and for
@@ -210,7 +201,7 @@ func (f *Fleet) Views(ctx context.Context) []View {
 	monitors, release := f.acquire()
 	defer release()
 	views := make([]View, len(monitors))
-	paced(ctx, len(monitors), roundPace, func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
+	paced(ctx, len(monitors), func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
 	return views
 }
 
@@ -385,7 +376,7 @@ func (f *Fleet) Apply(s Settings) error {
 		}
 		next, fresh = append(next, m), append(fresh, m)
 	}
-	if len(errs) == 0 && !f.swap(next, s) {
+	if len(errs) == 0 && !f.swap(next, fresh, s) {
 		errs = append(errs, errStopped)
 	}
 	if len(errs) > 0 {
@@ -411,8 +402,8 @@ func sameCluster(a, b config.Cluster) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// swap installs next as the monitors, unless the fleet is stopped.
-func (f *Fleet) swap(next []*monitor, s Settings) bool {
+// swap installs next as the monitors, of which some are fresh, unless the fleet is stopped.
+func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.stopped {
@@ -439,6 +430,7 @@ func (f *Fleet) swap(next []*monitor, s Settings) bool {
 		}
 	}
 	if f.started {
+		f.introduce(fresh, func() {})
 		f.startLoops(ending)
 	}
 	return true

@@ -37,10 +37,12 @@ const (
 // often, it takes latency samples and reads the digests. If configured, it also
 // compares hashes, looks up endpoints, and checks backups.
 func (m *monitor) run(ctx context.Context, w Watch) {
-	turn := m.turn % w.MetricsInterval
+	first := time.Now().Add(m.turn % w.MetricsInterval)
 	var wg sync.WaitGroup
 	wg.Go(func() { m.discovery.watch(ctx) })
 	m.watchBackups(ctx, &wg)
+	m.admission(ctx)
+	turn := max(time.Until(first), 0)
 	if w.Probe.Enabled {
 		o := probeOptions(w, m.size)
 		o.Delay = turn
@@ -145,8 +147,7 @@ func (m *monitor) observeUnlessRecent(ctx context.Context, interval time.Duratio
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	m.discovery.await(ctx)
-	m.observer.Observe(ctx)
+	m.observe(ctx)
 	if m.quorum.overdue() {
 		return min(interval, overdueLimit-time.Since(began))
 	}

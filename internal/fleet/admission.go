@@ -1,0 +1,83 @@
+package fleet
+
+import (
+	"context"
+	"runtime"
+	"runtime/metrics"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+)
+
+// The first round of a cluster takes twenty times the CPU of a later one, for its TLS handshakes. If
+// hundreds began at once, or at a pace that suits another machine, they would time out while
+// they wait for each other, and healthy members would be reported as down.
+const (
+	// admitAtOnce is how many new clusters do not wait.
+	admitAtOnce = 8
+	// admitPace is the least time between two further ones, and admitLimit the most.
+	admitPace, admitLimit = 10 * time.Millisecond, 250 * time.Millisecond
+)
+
+// admit calls ask for 0 to n-1 concurrently, and waits for all. After the first few, a call
+// begins when busy returns false. Clusters that hang take no CPU, so they hold up no others.
+func admit(ctx context.Context, n int, busy func() bool, ask func(i int)) {
+	var wg sync.WaitGroup
+	for i := range n {
+		for waited := admitPace; i >= admitAtOnce; waited += admitPace {
+			if !etcd.Sleep(ctx, admitPace) || waited >= admitLimit || !busy() {
+				break
+			}
+		}
+		wg.Go(func() { ask(i) })
+	}
+	wg.Wait()
+}
+
+// cpuBusy reports whether goroutines wait for a CPU, or this one has taken the last.
+func cpuBusy() bool {
+	s := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
+	metrics.Read(s)
+	return int(s[0].Value.Uint64()+s[1].Value.Uint64()) > runtime.GOMAXPROCS(0)
+}
+
+// introduce makes the first rounds of new monitors in the background, and then calls done.
+// Until its turn has come, nobody else asks a cluster either. The caller holds f.mu.
+func (f *Fleet) introduce(monitors []*monitor, done func()) {
+	turns := make([]chan struct{}, len(monitors))
+	for i, m := range monitors {
+		m.users.Add(1)
+		turns[i] = make(chan struct{})
+		m.queued.Store(&turns[i])
+	}
+	f.work.Go(func() {
+		defer done()
+		admit(f.base, len(monitors), cpuBusy, func(i int) {
+			m := monitors[i]
+			defer m.users.Done()
+			m.queued.Store(nil)
+			close(turns[i])
+			ctx, cancel := context.WithTimeout(f.base, observeLimit)
+			defer cancel()
+			m.view(m.observe(ctx))
+		})
+	})
+}
+
+// admission waits until the cluster may be asked, and returns ctx. After half of the caller's
+// time, it returns a context that has ended: nothing is known of the cluster then.
+func (m *monitor) admission(ctx context.Context) context.Context {
+	turn := m.queued.Load()
+	if turn == nil {
+		return ctx
+	}
+	wait, cancel := partOf(ctx, 2)
+	defer cancel()
+	select {
+	case <-*turn:
+		return ctx
+	case <-wait.Done():
+		return wait
+	}
+}
