@@ -1,0 +1,37 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+)
+
+// All clusters share one limit for the handshakes that only look at certificates, and none is dropped.
+func TestRechecksAreSpread(t *testing.T) {
+	t.Parallel()
+	const clusters, members = 20, 3
+	var dialled atomic.Int64
+	began := time.Now()
+	for range clusters {
+		d, err := NewDialer(Options{
+			Cluster: config.Cluster{DialTimeout: time.Minute},
+			Control: func(context.Context, string, string, syscall.RawConn) error {
+				if n, most := dialled.Add(1), rechecks.Burst()+int(time.Since(began).Seconds()*float64(rechecks.Limit()))+1; int(n) > most {
+					t.Errorf("%d handshakes after %v, want at most %d", n, time.Since(began), most)
+				}
+				return errors.New("counted")
+			},
+		})
+		etcdtest.OK(t, err)
+		defer d.Close()
+		d.RefreshCertificates(slices.Repeat([]Address{{URL: "https://127.0.0.1:1"}}, members))
+	}
+	etcdtest.Eventually(t, time.Minute, "a handshake with every member", func() bool { return dialled.Load() == clusters*members })
+}
