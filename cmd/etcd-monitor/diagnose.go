@@ -62,6 +62,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, _ io.Writer) error {
 		return err
 	}
 	defer watched.Stop()
+	watched.AwaitTurns(ctx)
 	var failures map[string]string
 	if f.hash {
 		failures = compareData(ctx, watched)

@@ -102,6 +102,7 @@ func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, 
 		return err
 	}
 	defer now.Stop()
+	now.AwaitTurns(ctx)
 	if !etcd.Sleep(ctx, 3*time.Second) { // until the members' own metrics are read, too
 		return interrupted(ctx, ctx.Err())
 	}

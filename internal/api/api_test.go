@@ -304,6 +304,9 @@ func TestNotReady(t *testing.T) {
 		}
 		s.starts = false
 	}
+	if code, list, _ := get(serve(t, &stub{views: []fleet.View{named("added by a reload")}}), "/sd"); code != 503 {
+		t.Errorf("with a cluster that was not observed yet: %d %s", code, list)
+	}
 }
 
 func TestWhoMayReload(t *testing.T) {
@@ -335,6 +338,7 @@ func TestWhoMayReload(t *testing.T) {
 func TestTargetsAreReachableMembers(t *testing.T) {
 	t.Parallel()
 	v := named("prod")
+	v.Verdict.Start = time.Now()
 	v.Verdict.Members = []cluster.Member{
 		{ID: 1, Label: "m1", Started: true},
 		{ID: 2, Label: "beyond", Started: true, Unreached: true},

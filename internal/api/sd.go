@@ -17,10 +17,11 @@ type targetGroup struct {
 }
 
 // discovery lists the metrics of every member as targets behind /proxy. Until every
-// cluster has been observed once, it responds with 503, so that Prometheus keeps its
+// cluster has been observed once, also after a reload, it responds with 503, so that Prometheus keeps its
 // previous list.
 func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
-	if !a.Fleet.Ready() {
+	views := a.Fleet.Latest()
+	if !a.Fleet.Ready() || slices.ContainsFunc(views, func(v fleet.View) bool { return v.Verdict.Start.IsZero() }) {
 		http.Error(w, "etcd-monitor is starting: not every cluster has been observed yet", http.StatusServiceUnavailable)
 		return
 	}
@@ -32,7 +33,7 @@ func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 		host, scheme = u.Host, u.Scheme
 	}
 	groups := []targetGroup{}
-	for _, view := range a.Fleet.Latest() {
+	for _, view := range views {
 		for i := range view.Verdict.Members {
 			if m := &view.Verdict.Members[i]; m.Started && hasMetrics(&view, m) {
 				groups = append(groups, memberTarget(host, scheme, prefix, &view, m))

@@ -58,6 +58,9 @@ func (f *Fleet) introduce(monitors []*monitor, done func()) {
 			defer m.users.Done()
 			m.queued.Store(nil)
 			close(turns[i])
+			if m.retired.Load() { // its events would pass for those of its successor
+				return
+			}
 			ctx, cancel := context.WithTimeout(f.base, observeLimit)
 			defer cancel()
 			m.view(m.observe(ctx))
@@ -65,19 +68,33 @@ func (f *Fleet) introduce(monitors []*monitor, done func()) {
 	})
 }
 
-// admission waits until the cluster may be asked, and returns ctx. After half of the caller's
-// time, it returns a context that has ended: nothing is known of the cluster then.
-func (m *monitor) admission(ctx context.Context) context.Context {
+// admitted waits until the cluster may be asked. It returns false after half of the caller's time.
+func (m *monitor) admitted(ctx context.Context) bool {
 	turn := m.queued.Load()
 	if turn == nil {
-		return ctx
+		return true
 	}
-	wait, cancel := partOf(ctx, 2)
+	ctx, cancel := partOf(ctx, 2)
 	defer cancel()
 	select {
 	case <-*turn:
-		return ctx
-	case <-wait.Done():
-		return wait
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// AwaitTurns returns when the first round of every cluster has begun, or when ctx ends.
+// That takes seconds for hundreds of clusters; until then, their Views are empty.
+func (f *Fleet) AwaitTurns(ctx context.Context) {
+	monitors, release := f.acquire()
+	defer release()
+	for _, m := range monitors {
+		if turn := m.queued.Load(); turn != nil {
+			select {
+			case <-*turn:
+			case <-ctx.Done():
+			}
+		}
 	}
 }

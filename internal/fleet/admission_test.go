@@ -71,7 +71,7 @@ func TestQueuedClusterIsUnknown(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	v := f.Views(ctx)[0]
-	if _, ever := c.Server(0).Connections(); ever > 0 || v.Verdict.QuorumUnknown != cluster.UnknownDeadlineTooShort || v.Health.State != cluster.HealthUnknown {
+	if _, ever := c.Server(0).Connections(); ever > 0 || !v.Verdict.Start.IsZero() || v.Verdict.QuorumUnknown != cluster.UnknownDeadlineTooShort || v.Health.State != cluster.HealthUnknown {
 		t.Errorf("%d connections, quorum unknown for %q, %+v", ever, v.Verdict.QuorumUnknown, v.Health)
 	}
 	close(turn)
@@ -80,21 +80,36 @@ func TestQueuedClusterIsUnknown(t *testing.T) {
 	}
 }
 
-// Clusters that a reload adds get their first round without a caller, and can be removed before it.
+// Clusters that a reload adds get their first round without a caller, unless they are removed before.
 func TestAddedClustersAreAdmitted(t *testing.T) {
-	c, many := fake.New(t, 1), map[string]*fake.Cluster{}
-	for i := range 3 * admitAtOnce {
-		many[fmt.Sprint(i)] = c
+	many := func(c *fake.Cluster) Settings {
+		clusters := map[string]*fake.Cluster{}
+		for i := range 3 * admitAtOnce {
+			clusters[fmt.Sprint(i)] = c
+		}
+		s := settings(clusters)
+		s.Watch.MetricsInterval = time.Minute
+		return s
 	}
-	s := settings(many)
-	s.Watch.MetricsInterval = time.Minute
+	wrong, right := fake.New(t, 1), fake.New(t, 1)
 	f := New(Options{})
 	defer f.Stop()
 	f.Start()
-	for _, s := range []Settings{s, settings(nil), s} {
-		etcdtest.OK(t, f.Apply(s))
+	etcdtest.OK(t, f.Apply(many(wrong)))
+	withdrawn := f.monitors
+	etcdtest.OK(t, f.Apply(many(right)))
+	withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.queued.Load() == nil })
+	f.AwaitTurns(t.Context())
+	if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.queued.Load() != nil }) {
+		t.Error("AwaitTurns returned before a cluster's turn")
 	}
 	etcdtest.Eventually(t, 30*time.Second, "a round of every cluster", func() bool {
 		return !slices.ContainsFunc(f.Latest(), func(v View) bool { return v.Health.State != cluster.Healthy })
 	})
+	f.Stop()
+	for _, m := range withdrawn {
+		if m.observer.Rounds() > 0 {
+			t.Errorf("cluster %s was asked after it was replaced", m.name)
+		}
+	}
 }

@@ -42,7 +42,8 @@ type monitor struct {
 
 	users sync.WaitGroup // callers that are using the monitor
 
-	queued atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
+	queued  atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
+	retired atomic.Bool                   // no longer configured
 
 	finder  backup.Finder // only watchBackups uses it
 	objects objects       // only watchBackups uses it
@@ -129,9 +130,11 @@ func (m *monitor) settings() (config.Cluster, Watch) {
 }
 
 // observe waits for a round that starts after the call. If ctx ends first, it
-// returns a verdict on the answers so far.
+// returns a verdict on the answers so far. Start is zero if it is not the cluster's turn yet.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
-	ctx = m.admission(ctx)
+	if !m.admitted(ctx) {
+		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
+	}
 	m.discovery.await(ctx)
 	return m.observer.Observe(ctx).Verdict
 }

@@ -438,6 +438,7 @@ func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
 
 // retire closes a monitor once its loop has ended and its last user is done.
 func (f *Fleet) retire(m *monitor, l *loop) {
+	m.retired.Store(true)
 	f.work.Go(func() {
 		if l != nil {
 			<-l.done

@@ -41,7 +41,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 	var wg sync.WaitGroup
 	wg.Go(func() { m.discovery.watch(ctx) })
 	m.watchBackups(ctx, &wg)
-	m.admission(ctx)
+	m.admitted(ctx)
 	turn := max(time.Until(first), 0)
 	if w.Probe.Enabled {
 		o := probeOptions(w, m.size)
