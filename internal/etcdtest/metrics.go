@@ -29,7 +29,7 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 }
 
 func (m *Member) metrics(ctx context.Context) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, startLimit) // nobody repeats this call, and parsing is slow with the race detector
 	defer cancel()
 	url := m.direct() + "/metrics"
 	if m.metricsAddr != "" {
