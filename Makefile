@@ -35,9 +35,9 @@ LDFLAGS = -s -w $(call stamp,Version,$(VERSION)) $(call stamp,BuildUser,$(BUILD_
 # The race detector needs cgo, a C compiler and its headers.
 RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
 	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race $(UNWATCHED))
-# SQLite's memory is not Go's, so the detector finds nothing there, and bcrypt shares none. Watched,
-# they take three and twenty times as long.
-UNWATCHED = -gcflags=modernc.org/...=-race=false -gcflags=golang.org/x/crypto/blowfish=-race=false
+# The checks of pointers take most of the time of SQLite, which is translated C, and bcrypt shares
+# no memory. Leave no other package out: its copies of generic code would hide the locks of others.
+UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
 NO_RACE = echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"
 
 # The packages whose tests start no etcd and no database. Those of api and fleet use a fake.
