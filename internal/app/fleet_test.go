@@ -103,8 +103,7 @@ func TestFleet(t *testing.T) {
 		for i, c := range fleet {
 			o.Clusters = append(o.Clusters, clusterAt(fleetName(i), c.Endpoints()[:1]))
 		}
-		// With the race detector, the usual intervals would take a whole core for as long as the test runs.
-		o.Watch.Probe.Enabled, o.Watch.Probe.Samples, o.Watch.Digest, o.Watch.MetricsInterval = true, 2, true, 30*time.Second
+		o.Watch.Probe.Enabled, o.Watch.Digest, o.Watch.MetricsInterval = true, true, 10*time.Second
 	})
 	etcdtest.Eventually(t, 3*time.Minute, "a digest of every member", func() bool {
 		return s.scrape("10").count("etcd_monitor_member_digest_timestamp_seconds") == fleetMembers
@@ -112,7 +111,7 @@ func TestFleet(t *testing.T) {
 	// A busy machine may miss a digest, but not an observation.
 	complete := func(least int) {
 		t.Helper()
-		etcdtest.Eventually(t, 3*time.Minute, "complete digests", func() bool {
+		etcdtest.Eventually(t, time.Minute, "complete digests", func() bool {
 			n := 0
 			for series, truncated := range s.scrape("10") {
 				if strings.HasPrefix(series, "etcd_monitor_member_digest_truncated{") && truncated == 0 {

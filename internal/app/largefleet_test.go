@@ -66,7 +66,7 @@ func measureFleet(t *testing.T, binary, file string, clusters int, length time.D
 	t.Logf("%d members: %.1f %% of a core between scrapes; a scrape takes %.2f s, %.2f s of CPU, and %.2f s of CPU of the simulated members; %d MiB resident, at most %d",
 		3*clusters, 100*median(between).Seconds()/interval.Seconds(), median(took).Seconds(), median(scrape).Seconds(), median(members).Seconds(),
 		median(rss)>>20, slices.Max(rss)>>20)
-	if os.Getenv("ETCD_MONITOR_BINARIES") == "" && clusters <= 334 && median(rss) > 200e6 {
+	if clusters <= 334 && median(rss) > 200e6 {
 		t.Errorf("%d MB, want at most 200", median(rss)/1e6)
 	}
 }

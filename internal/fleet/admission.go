@@ -35,7 +35,7 @@ func admit(ctx context.Context, n int, busy func() bool, ask func(i int)) {
 	wg.Wait()
 }
 
-// cpuBusy reports whether goroutines wait for a CPU, or this one has taken the last.
+// cpuBusy reports whether goroutines wait for a CPU.
 func cpuBusy() bool {
 	s := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
 	metrics.Read(s)
@@ -84,17 +84,12 @@ func (m *monitor) admitted(ctx context.Context) bool {
 	}
 }
 
-// AwaitTurns returns when the first round of every cluster has begun, or when ctx ends.
-// That takes seconds for hundreds of clusters; until then, their Views are empty.
+// AwaitTurns returns when the first round of every cluster has begun, or when ctx is cancelled;
+// it must have no deadline. That takes seconds for hundreds of clusters, whose Views are empty until then.
 func (f *Fleet) AwaitTurns(ctx context.Context) {
 	monitors, release := f.acquire()
 	defer release()
 	for _, m := range monitors {
-		if turn := m.queued.Load(); turn != nil {
-			select {
-			case <-*turn:
-			case <-ctx.Done():
-			}
-		}
+		m.admitted(ctx)
 	}
 }

@@ -70,8 +70,8 @@ func (d *direct) transfer(h *half, p []byte) (int, error) {
 		op.Op = h.name // instead of raw-read
 	}
 	if err == nil && h.err != nil {
-		local := d.LocalAddr()
-		err = &net.OpError{Op: h.name, Net: local.Network(), Source: local, Addr: d.RemoteAddr(), Err: os.NewSyscallError(h.name, h.err)}
+		remote := d.RemoteAddr()
+		err = &net.OpError{Op: h.name, Net: remote.Network(), Source: d.LocalAddr(), Addr: remote, Err: os.NewSyscallError(h.name, h.err)}
 	}
 	if err != nil {
 		return 0, err

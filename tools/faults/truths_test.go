@@ -29,8 +29,7 @@ func twoClusters() []*scenario {
 			must: []string{"EtcdSplitBrain/critical"},
 			may: with(elected, "EtcdServerMultipleLeaders/critical", "EtcdServerMultipleLeaders/warning", "EtcdNoFaultTolerance/warning",
 				"EtcdMemberDown/warning", "EtcdServerMemberDown/warning", "EtcdNetworkPartition/warning", "EtcdServerMemberNoLeader/warning",
-				"EtcdMembershipChanged/info",
-				"EtcdSlowApplies/warning", "EtcdServerSlowApplies/warning"), // reads wait while it is cut off
+				"EtcdMembershipChanged/info"),
 		},
 		{
 			name: "cloned data", fault: "a member's data directory is copied, started twice and written to", cluster: etcdtest.Options{Members: 1},

@@ -234,7 +234,12 @@ func TestDatabaseIsReplaced(t *testing.T) {
 		h.Point(name, labels, interval, pointOf(at, map[cluster.ID]int64{1: 4096}))
 	}
 	ok(t, h.Flush(t.Context()))
-	_, err = admin.ExecContext(t.Context(), `DROP TABLE etcd_schema, etcd_series, etcd_points, etcd_unsummed, etcd_records, etcd_sums_60, etcd_sums_3600, etcd_sums_86400`)
+	for range 10 { // the writer locks the tables in another order, and PostgreSQL may end either
+		_, err = admin.ExecContext(t.Context(), `DROP TABLE etcd_schema, etcd_series, etcd_points, etcd_unsummed, etcd_records, etcd_sums_60, etcd_sums_3600, etcd_sums_86400`)
+		if err == nil || !strings.Contains(err.Error(), "deadlock detected") {
+			break
+		}
+	}
 	ok(t, err)
 	for _, name := range []string{"west", "east"} {
 		h.Point(name, labels, interval, pointOf(at.Add(interval), map[cluster.ID]int64{1: 4096}))
