@@ -3,10 +3,12 @@ package remedy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/store/sql"
 )
@@ -75,4 +78,39 @@ func silentDatabase(t *testing.T) *sql.History {
 		<-ended
 	})
 	return h
+}
+
+// TestReplacedDuringRemedy: a cluster that waits for its turn after a reload is judged when it
+// has come, both before the remedy and after it.
+func TestReplacedDuringRemedy(t *testing.T) {
+	for _, c := range []struct {
+		turn           time.Duration
+		view           fleet.View
+		wanted, helped string
+	}{
+		{time.Minute, healthy(3), "the problem is over", "<nil>"},
+		{time.Minute, healthy(3, fragmented), "<nil>", "the problem remains"},
+		{time.Hour, healthy(3), "could not be observed", "could not be observed"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(noon))
+			var replaced time.Time
+			w := New(Options{View: func(context.Context, string) (fleet.View, error) {
+				if time.Since(replaced) < c.turn {
+					return fleet.View{}, nil
+				}
+				return c.view, nil
+			}})
+			p := Proposal{Policy: bundled(t, "fragmentation"), Since: noon.Add(-time.Hour)}
+			p.Policy.Mode = config.Act
+			w.Follow(Settings{Remediation: config.Remediation{Enabled: true, Policies: []config.Policy{p.Policy}}})
+			replaced = time.Now()
+			wanted := w.wanted(t.Context(), &p)
+			replaced = time.Now()
+			_, helped := w.helped(t.Context(), &p)
+			if !strings.Contains(fmt.Sprint(wanted), c.wanted) || !strings.Contains(fmt.Sprint(helped), c.helped) {
+				t.Errorf("turn after %v: wanted: %v, helped: %v; want %q and %q", c.turn, wanted, helped, c.wanted, c.helped)
+			}
+		})
+	}
 }
