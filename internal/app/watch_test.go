@@ -30,10 +30,13 @@ func watchHealthy(t *testing.T, length time.Duration) {
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints(), func(o *Options) { o.Watch.Probe.Enabled = true })
 	s.scrape("4") // connections are established
-	committed, before := e.Committed(t), handled(e, t)
-	began := time.Now()
+	// Counting takes time, which must not add to the pause between two scrapes.
+	committed := e.Committed(t)
+	s.scrape("4")
 	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
+	before := handled(e, t)
+	began := time.Now()
 	scrapes := 0
 	for time.Since(began) < length {
 		<-tick.C

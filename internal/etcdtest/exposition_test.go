@@ -145,7 +145,7 @@ func note(t *testing.T, c *Cluster, seen map[string]bool) {
 		if !m.Running() {
 			continue
 		}
-		families, err := m.metrics(context.WithoutCancel(t.Context()))
+		families, err := m.metrics(context.WithoutCancel(t.Context()), "")
 		OK(t, err)
 		for name, f := range families {
 			if ofEtcd.MatchString(name) {

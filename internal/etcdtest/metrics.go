@@ -1,8 +1,10 @@
 package etcdtest
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"testing"
 	"time"
@@ -15,7 +17,7 @@ import (
 // Metric returns the sum of a counter or gauge in the member's own /metrics,
 // bypassing proxies, over all series with these labels; 0 if there are none.
 func (m *Member) Metric(ctx context.Context, name string, labels map[string]string) (float64, error) {
-	families, err := m.metrics(ctx)
+	families, err := m.metrics(ctx, name)
 	if err != nil {
 		return 0, fmt.Errorf("metrics of %s: %w", m.name, err)
 	}
@@ -28,8 +30,10 @@ func (m *Member) Metric(ctx context.Context, name string, labels map[string]stri
 	return sum, nil
 }
 
-func (m *Member) metrics(ctx context.Context) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := context.WithTimeout(ctx, startLimit) // nobody repeats this call, and parsing is slow with the race detector
+// metrics parses the lines that begin with prefix. All of them take seconds of a busy machine with
+// the race detector, while the member goes on counting.
+func (m *Member) metrics(ctx context.Context, prefix string) (map[string]*dto.MetricFamily, error) {
+	ctx, cancel := context.WithTimeout(ctx, startLimit) // nobody repeats this call
 	defer cancel()
 	url := m.direct() + "/metrics"
 	if m.metricsAddr != "" {
@@ -48,8 +52,18 @@ func (m *Member) metrics(ctx context.Context) (map[string]*dto.MetricFamily, err
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("GET %s: %s", url, resp.Status)
 	}
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return nil, err
+	}
+	var wanted bytes.Buffer
+	for line := range bytes.Lines(text) {
+		if bytes.HasPrefix(line, []byte(prefix)) {
+			wanted.Write(line)
+		}
+	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	return parser.TextToMetricFamilies(resp.Body)
+	return parser.TextToMetricFamilies(&wanted)
 }
 
 // CPU returns the CPU time that the processes of all running members have used
