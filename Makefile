@@ -85,6 +85,8 @@ check: ## formatting, vet and the tests that start no etcd: before every commit
 test: tools ## all tests, against real etcd, with the race detector where it can run; the slowest are listed
 	$(COMPILE) -o .build/testlog ./tools/testlog
 	$(COMPILE) -o .build/member ./tools/run
+	@# Without the race detector, as released, this package makes its system calls in another way.
+	$(COMPILE) test -vet off ./internal/socket
 	@race='$(RACE)'; rc=0; set -x; ETCDTEST_MEMBER='$(CURDIR)/.build/member' \
 		$(GO) test -json -vet all $$race -p $(P) -timeout $(TIMEOUT) $(PACKAGES) | .build/testlog || rc=$$?; set +x; \
 		[ -n "$$race" ] || $(NO_RACE); exit $$rc

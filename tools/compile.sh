@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # go build, as make, the tools and the tests call it. With equal flags they share Go's
-# cache, and nothing is compiled twice.
+# cache, and nothing is compiled twice. If the first argument is "test", it is go test.
 #
 # The compiler writes no debug information, which the linker would only remove, and
 # collects its garbage less often. That saves a fifth of the time; the code is the same.
-CGO_ENABLED=0 GOGC=${GOGC:-400} exec "${GO:-go}" build -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags '-s -w' "$@"
+command=build
+[[ ${1:-} != test ]] || { command=test && shift; }
+CGO_ENABLED=0 GOGC=${GOGC:-400} exec "${GO:-go}" $command -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags '-s -w' "$@"
