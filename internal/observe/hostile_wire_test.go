@@ -82,7 +82,7 @@ func crude(t *testing.T) map[string]struct {
 		"an error text of 1 MB": {fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/grpc")
 			w.Header().Set("Grpc-Status", "13")
-			w.Header().Set("Grpc-Message", strings.Repeat("x", 1<<20))
+			w.Header().Set("Grpc-Message", strings.Repeat("X", 1<<20)) // unlike x, it is not compressed, which takes long
 		}), cluster.ReasonUnreachable},
 	}
 }

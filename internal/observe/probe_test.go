@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,7 +115,17 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	state := stateOf(t, e)
 	handled, before := e.Handled(t, "Range"), c.Dialer().Calls()
 	began := time.Now()
-	s, stop := probe(t, c, often)
+	// The probes halt between two turns. Stopping them would cancel reads that were counted.
+	var enough, halted atomic.Bool
+	o := often
+	o.Thinned = func() float64 {
+		if enough.Load() {
+			halted.Store(true)
+			<-t.Context().Done()
+		}
+		return 1
+	}
+	s, _ := probe(t, c, o)
 	etcdtest.Eventually(t, startsWithin, "twenty samples of each kind and member", func() bool {
 		for _, m := range e.Members() {
 			for _, op := range Ops[:2] {
@@ -127,13 +138,18 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 		}
 		return true
 	})
-	stop()
+	enough.Store(true)
+	etcdtest.Eventually(t, startsWithin, "the end of the last probes", func() bool {
+		return halted.Load() && !slices.ContainsFunc(c.targets(), func(e *endpoint) bool {
+			return e.flight.serializable.busy.Load() || e.flight.linearizable.busy.Load()
+		})
+	})
 	took := time.Since(began)
 
 	sent := c.Dialer().Calls()
 	serializable, failed := s.total(OpReadSerializable)
 	linearizable, _ := s.total(OpReadLinearizable)
-	if n := int(sent["KV/Range"] - before["KV/Range"]); n-serializable-linearizable > 1 || failed != 0 {
+	if n := int(sent["KV/Range"] - before["KV/Range"]); n != serializable+linearizable || failed != 0 {
 		t.Errorf("%d reads were sent for %d and %d samples, %d failed", n, serializable, linearizable, failed)
 	}
 	delete(sent, "KV/Range")
@@ -141,9 +157,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	if !maps.Equal(sent, before) {
 		t.Errorf("probes called %v, before it was %v", sent, before)
 	}
-	// The last read may have been cancelled by stop: etcd has counted it, but there
-	// is no sample.
-	if n := int(e.Handled(t, "Range") - handled); n < serializable+linearizable || n > serializable+linearizable+1 {
+	if n := int(e.Handled(t, "Range") - handled); n != serializable+linearizable {
 		t.Errorf("etcd handled %d reads for %d and %d samples", n, serializable, linearizable)
 	}
 	for _, m := range e.Members() {
