@@ -91,7 +91,7 @@ func decode(r io.Reader, message any) error {
 // plain are the headers of a call without metadata. Nothing may change them.
 var plain = http.Header{
 	"Content-Type": {contentType},
-	"Te":           {"trailers"},
+	"te":           {"trailers"}, // as it is sent, or net/http would convert it for every call
 	"User-Agent":   {"etcd-monitor"},
 }
 

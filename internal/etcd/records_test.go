@@ -58,3 +58,25 @@ func TestRecords(t *testing.T) {
 		}
 	}
 }
+
+// readFunc is a function as an io.Reader.
+type readFunc func([]byte) (int, error)
+
+func (f readFunc) Read(p []byte) (int, error) { return f(p) }
+
+// TestRecordsInBulk: records that have arrived together are read together, and a connection that
+// waits for the next one has returned the buffer for that.
+func TestRecordsInBulk(t *testing.T) {
+	const size, count = 4 << 10, 50
+	from := bytes.NewReader(bytes.Repeat(append([]byte{23, 3, 3, size >> 8, 0}, make([]byte, size)...), count))
+	r, reads := new(records), 0
+	r.Conn = readerConn{Reader: readFunc(func(p []byte) (int, error) {
+		if reads++; from.Len() == 0 && r.borrowed != nil {
+			t.Error("an idle connection keeps its buffer")
+		}
+		return from.Read(p)
+	})}
+	if n, err := io.Copy(io.Discard, r); err != nil || n != from.Size() || reads > count/5 {
+		t.Errorf("%d of %d bytes in %d reads, err %v", n, from.Size(), reads, err)
+	}
+}
