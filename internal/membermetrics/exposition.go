@@ -73,7 +73,7 @@ func parse(r io.Reader) (exposition, error) {
 func (p *parser) Write(b []byte) (int, error) {
 	written := len(b)
 	for {
-		line, rest, ended := bytes.Cut(b, []byte{'\n'})
+		line, rest, ended := cut(b, '\n')
 		if len(p.partial)+len(line) > maxLine {
 			return 0, fmt.Errorf("a line is longer than %d bytes", maxLine)
 		}
@@ -100,20 +100,21 @@ func (p *parser) finish() (exposition, error) {
 }
 
 func (p *parser) line(l []byte) {
-	l = bytes.TrimSuffix(l, []byte{'\r'})
-	if len(l) == 0 || l[0] == '#' {
+	if len(l) < len("a 0") || l[0] == '#' {
 		return
+	}
+	if l[len(l)-1] == '\r' {
+		l = l[:len(l)-1]
+	}
+	if n := len(p.name); len(l) <= n || l[n] != '{' || !bytes.Equal(l[:n], p.name) {
+		name, _, _ := cut(l, '{')
+		name, _, _ = cut(name, ' ')
+		p.name, p.natives, p.zeros = append(p.name[:0], name...), natives[string(name)], false
 	}
 	// etcd initially exposes hundreds of combinations of method and code with the value 0.
-	zero := bytes.HasSuffix(l, []byte(" 0"))
-	if zero && p.zeros && len(l) > len(p.name) && l[len(p.name)] == '{' && bytes.HasPrefix(l, p.name) {
+	rest, zero := l[len(p.name):], string(l[len(l)-2:]) == " 0"
+	if zero && p.zeros {
 		return
-	}
-	name, _, _ := bytes.Cut(l, []byte{'{'})
-	name, _, _ = bytes.Cut(name, []byte{' '})
-	rest := l[len(name):]
-	if !bytes.Equal(name, p.name) {
-		p.name, p.natives = append(p.name[:0], name...), natives[string(name)]
 	}
 	p.zeros = zero && len(p.natives) > 0
 	for _, n := range p.natives {
@@ -126,7 +127,7 @@ func (p *parser) line(l []byte) {
 			p.value(n) // the metric exists, with the value 0
 		}
 	}
-	switch string(name) {
+	switch string(p.name) {
 	case serverIDMetric:
 		if _, ok := p.parseSeries(rest); ok {
 			if id, err := strconv.ParseUint(string(p.labels.get("server_id")), 16, 64); err == nil {
@@ -265,7 +266,7 @@ func (p *parser) parseSeries(b []byte) (value float64, ok bool) {
 			return 0, false
 		}
 	}
-	text, _, _ := bytes.Cut(bytes.TrimSpace(b), []byte{' '})
+	text, _, _ := cut(bytes.TrimSpace(b), ' ')
 	value, err := strconv.ParseFloat(string(text), 64)
 	return value, err == nil
 }
@@ -290,22 +291,30 @@ func (l *labels) parse(b []byte) (rest []byte, ok bool) {
 		if len(b) > 0 && b[0] == '}' {
 			return b[1:], true
 		}
-		name, after, found := bytes.Cut(b, []byte(`="`))
-		if !found {
+		name, after, found := cut(b, '"')
+		if !found || len(name) == 0 || name[len(name)-1] != '=' {
 			return nil, false
 		}
 		value, rest, found := cutQuoted(after)
 		if !found {
 			return nil, false
 		}
-		*l = append(*l, struct{ name, value []byte }{name, value})
+		*l = append(*l, struct{ name, value []byte }{name[:len(name)-1], value})
 		b = rest
 	}
 }
 
+// cut is bytes.Cut for one byte, without the calls that it takes to get there.
+func cut(b []byte, sep byte) (before, after []byte, found bool) {
+	if i := bytes.IndexByte(b, sep); i >= 0 {
+		return b[:i], b[i+1:], true
+	}
+	return b, nil, false
+}
+
 // cutQuoted returns the text before the closing quote, without escapes, and what follows the quote.
 func cutQuoted(b []byte) (text, rest []byte, ok bool) {
-	plain, rest, ok := bytes.Cut(b, []byte{'"'})
+	plain, rest, ok := cut(b, '"')
 	if !ok || bytes.IndexByte(plain, '\\') < 0 {
 		return plain, rest, ok
 	}

@@ -69,6 +69,21 @@ func TestParse(t *testing.T) {
 	}
 }
 
+// TestLinesAfterZeros: only further zeros of the same metric are skipped.
+func TestLinesAfterZeros(t *testing.T) {
+	const zero = `grpc_server_handled_total{grpc_code="Aborted"} 0` + "\n"
+	for line, want := range map[string]cluster.DigestValue{
+		`grpc_server_handled_total{grpc_code="OK"} 10`: {Name: "grpc_requests_total", Value: 10},
+		`process_network_receive_bytes_total{a="b"} 0`: {Name: "network_receive_bytes_total"},
+		"process_open_fds 0\r":                         {Name: "open_fds"},
+	} {
+		e, err := parse(strings.NewReader(zero + zero + "\r\n{\nab\r\n" + zero + line))
+		if !slices.ContainsFunc(e.digest.Values, func(v cluster.DigestValue) bool { return v.Name == want.Name && v.Value == want.Value }) {
+			t.Errorf("%s: %+v, err %v", line, e.digest.Values, err)
+		}
+	}
+}
+
 // TestDigestIsBounded: a member with an unlimited number of label combinations takes no more
 // memory than the limit.
 func TestDigestIsBounded(t *testing.T) {
