@@ -26,8 +26,10 @@ func (k *key) env() string {
 	if k.flag == "" {
 		return ""
 	}
-	return "ETCD_MONITOR_" + strings.ToUpper(strings.NewReplacer("-", "_", ".", "_").Replace(k.flag))
+	return "ETCD_MONITOR_" + strings.ToUpper(underscores.Replace(k.flag))
 }
+
+var underscores = strings.NewReplacer("-", "_", ".", "_")
 
 // node is a node in the tree of keys.
 type node struct {

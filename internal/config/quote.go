@@ -15,7 +15,9 @@ var userinfo = regexp.MustCompile(`(?s)^([a-zA-Z][a-zA-Z0-9+.-]*://)(.*)@|^[^@:]
 // Masked returns a value in a form that is safe to display. In URLs it masks credentials and
 // the query, as both may contain secrets.
 func Masked(s string) string {
-	s = userinfo.ReplaceAllString(s, "${1}"+mask+"@")
+	if strings.Contains(s, "@") {
+		s = userinfo.ReplaceAllString(s, "${1}"+mask+"@")
+	}
 	if scheme := strings.Index(s, "://"); scheme >= 0 {
 		if i := strings.IndexAny(s[scheme:], "?#"); i >= 0 {
 			s = s[:scheme+i+1] + mask

@@ -27,7 +27,7 @@ var (
 func ParseDuration(s string) (time.Duration, error) {
 	var total time.Duration
 	rest := s
-	for {
+	for strings.ContainsAny(rest, "dwy") {
 		m := longPart.FindStringSubmatch(rest)
 		if m == nil {
 			break
