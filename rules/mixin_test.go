@@ -21,8 +21,16 @@ func TestFlawsOfOthersAreFound(t *testing.T) {
 			if strings.HasPrefix(f.file, "exporter_") {
 				rules = exporterRules
 			}
-			files := withRules(t, map[string][]rule{rules: made(t, rules, f)}, f.file, read(t, "tests/"+f.file))
-			out, err := runPromtool(t, append([]string{"test", "rules", "--run", "^" + regexp.QuoteMeta(f.test) + "$"}, files...)...)
+			tests := strings.Split(read(t, "tests/"+f.file), nextTest)
+			i := slices.IndexFunc(tests, func(test string) bool {
+				name, _, _ := strings.Cut(test, "\n")
+				return strings.Trim(name, ` '"`) == f.test
+			})
+			if i < 0 {
+				t.Fatalf("%s has no test %q", f.file, f.test)
+			}
+			files := withRules(t, map[string][]rule{rules: made(t, rules, f)}, f.file, tests[0]+nextTest+tests[i])
+			out, err := runPromtool(t, "test", "rules", files[0])
 			// An invalid rule fails too, but without "got:" in the output.
 			if err == nil || !strings.Contains(out, "got:") {
 				t.Errorf("%s %q passes %s, %q: %v\n%s", f.key, f.value, f.file, f.test, err, out)

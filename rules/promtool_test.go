@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
@@ -140,13 +141,22 @@ func ruleFile(t *testing.T, rules []rule) string {
 
 // needed returns the rules that a test names or queries, and those that these rules query.
 func needed(rules []rule, test string) []rule {
-	need := make([]bool, len(rules))
+	need, writers := make([]bool, len(rules)), map[string][]int{}
+	for i, r := range rules {
+		names := []string{r.Record}
+		if r.Alert != "" {
+			names = []string{r.Alert, "ALERTS", "ALERTS_FOR_STATE"}
+		}
+		for _, name := range names {
+			writers[name] = append(writers[name], i)
+		}
+	}
 	queries := slices.DeleteFunc(strings.Split(test, "\n"), func(line string) bool { return strings.Contains(line, "{series: '") })
 	for ; len(queries) > 0; queries = queries[1:] {
-		for _, selector := range selectors.FindAllStringSubmatch(queries[0], -1) {
-			matching := matchers.FindAllStringSubmatch(selector[2], -1)
-			for i, r := range rules {
-				if need[i] || !r.writes(selector[1], matching) {
+		for _, s := range selectorsOf(queries[0]) {
+			for _, i := range writers[s.name] {
+				r := rules[i]
+				if need[i] || !r.matches(s) {
 					continue
 				}
 				need[i] = true
@@ -173,20 +183,45 @@ var (
 	matchers  = regexp.MustCompile(`(\w+)(=~?)"([^"]*)"`)
 )
 
-// writes reports whether a rule has this name, or may write series with it that match.
-func (r rule) writes(name string, matching [][]string) bool {
-	if r.Alert == "" && name != r.Record || r.Alert != "" && name != r.Alert && name != "ALERTS" && name != "ALERTS_FOR_STATE" {
-		return false
+// selector is a name in a query, with a pattern for each label that it requires.
+type selector struct {
+	name   string
+	labels map[string]*regexp.Regexp
+}
+
+var selectorsOf = cached(func(query string) (all []selector) {
+	for _, found := range selectors.FindAllStringSubmatch(query, -1) {
+		s := selector{found[1], map[string]*regexp.Regexp{}}
+		for _, m := range matchers.FindAllStringSubmatch(found[2], -1) {
+			if m[2] == "=" {
+				m[3] = regexp.QuoteMeta(m[3])
+			}
+			s.labels[m[1]] = whole(m[3])
+		}
+		all = append(all, s)
 	}
-	for _, m := range matching {
-		label, known := r.Labels[m[1]]
-		if m[1] == "alertname" {
+	return all
+})
+
+var whole = cached(func(pattern string) *regexp.Regexp { return regexp.MustCompile("^(?:" + pattern + ")$") })
+
+// cached returns f with a memory. Callers share its results, and must not change them.
+func cached[T any](f func(string) T) func(string) T {
+	var results sync.Map
+	return func(s string) T {
+		result, _ := results.LoadOrStore(s, sync.OnceValue(func() T { return f(s) }))
+		return result.(func() T)()
+	}
+}
+
+// matches reports whether a rule may write series with the labels of a selector.
+func (r rule) matches(s selector) bool {
+	for name, pattern := range s.labels {
+		label, known := r.Labels[name] // otherwise it comes from the expression
+		if name == "alertname" {
 			label, known = r.Alert, true
 		}
-		if !known { // it comes from the expression
-			continue
-		}
-		if m[2] == "=" && label != m[3] || m[2] == "=~" && !regexp.MustCompile("^(?:"+m[3]+")$").MatchString(label) {
+		if known && !pattern.MatchString(label) {
 			return false
 		}
 	}

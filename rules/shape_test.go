@@ -1,7 +1,6 @@
 package rules_test
 
 import (
-	"bytes"
 	"maps"
 	"os"
 	"path/filepath"
@@ -33,26 +32,36 @@ type rule struct {
 // rulesOf reads a rule file.
 func rulesOf(t *testing.T, file string) []rule {
 	t.Helper()
+	f := parsedRules(read(t, file))
+	if f.err != nil {
+		t.Fatalf("%s: %v", file, f.err)
+	}
+	return slices.Clone(f.rules)
+}
+
+type parsed struct {
+	rules []rule
+	err   error
+}
+
+var parsedRules = cached(func(text string) (f parsed) {
 	var content struct {
 		Groups []struct {
 			Name  string
 			Rules []rule
 		}
 	}
-	d := yaml.NewDecoder(bytes.NewReader([]byte(read(t, file))))
+	d := yaml.NewDecoder(strings.NewReader(text))
 	d.KnownFields(true)
-	if err := d.Decode(&content); err != nil {
-		t.Fatalf("%s: %v", file, err)
-	}
-	var all []rule
+	f.err = d.Decode(&content)
 	for _, g := range content.Groups {
 		for _, r := range g.Rules {
 			r.group = g.Name
-			all = append(all, r)
+			f.rules = append(f.rules, r)
 		}
 	}
-	return all
-}
+	return f
+})
 
 const exporterRules = "etcd-monitor.rules.yml"
 
