@@ -38,6 +38,9 @@ RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
 # The checks of pointers take most of the time of SQLite, which is translated C, and bcrypt shares
 # no memory. Leave no other package out: its copies of generic code would hide the locks of others.
 UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
+# The detector clears its memory for each large allocation. If it maps new pages for that, as it
+# would, the page faults take longer than the tests that cause them.
+export GORACE ?= clear_shadow_mmap_threshold=1073741824
 NO_RACE = echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"
 
 # The packages whose tests start no etcd and no database. Those of api and fleet use a fake.

@@ -67,9 +67,7 @@ func Main() {
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(400)
 		}
-		if os.Getenv(raceEnv) == "" {
-			_ = os.Setenv(raceEnv, "atexit_sleep_ms=0")
-		}
+		_ = os.Setenv(raceEnv, "atexit_sleep_ms=0 "+os.Getenv(raceEnv)) // the last one counts
 		return
 	}
 	if err := os.Unsetenv(argsEnv); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/net/http2"
@@ -16,11 +17,18 @@ import (
 
 // pattern returns n bytes without repetitions.
 func pattern(n int) []byte {
-	b := make([]byte, 0, n+20)
-	for i := int64(0); len(b) < n; i++ {
-		b = append(strconv.AppendInt(b, i, 10), ',')
+	numbers.Lock()
+	defer numbers.Unlock()
+	for len(numbers.text) < n {
+		numbers.text = append(strconv.AppendInt(numbers.text, int64(len(numbers.text)), 10), ',')
 	}
-	return b[:n]
+	return append([]byte{}, numbers.text[:n]...)
+}
+
+// numbers is the longest pattern so far.
+var numbers struct {
+	sync.Mutex
+	text []byte
 }
 
 // echoer starts a server that returns the requests of calls. It grants each
