@@ -17,8 +17,9 @@ GO ?= go
 P ?= 4
 TIMEOUT ?= 30m
 # The packages that `make test` tests, in this order: the longest first, so that none is
-# left at the end.
-PACKAGES ?= ./internal/app ./tools/faults ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./...
+# left at the end. But tools/faults is among the last: beside the others, its members are slow, and
+# raise alerts.
+PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./...
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 

@@ -132,7 +132,12 @@ func (s *scenario) run(t *testing.T) result {
 // quiet waits until everything is scraped and no alert fires.
 func (r *rig) quiet() {
 	r.Helper()
-	etcdtest.Eventually(r, time.Minute, "the members as targets, and no alert", func() bool {
+	defer func() {
+		if r.Failed() {
+			r.Logf("before the fault, waiting or firing: %v", r.seen.active())
+		}
+	}()
+	etcdtest.Eventually(r, recover, "the members as targets, and no alert", func() bool {
 		r.seen.mu.Lock()
 		looked := r.seen.now != nil
 		r.seen.mu.Unlock()
