@@ -133,8 +133,9 @@ func TestBenchmarkInterrupted(t *testing.T) {
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for cause, code := range map[string]int{"interrupt signal received": exitInterrupted, "terminated signal received": exitTerminated} {
 		ctx, cancel := context.WithCancelCause(t.Context())
+		before := c.Handled(t, "Put") // of the previous run
 		go func() {
-			etcdtest.Eventually(t, 20*time.Second, "the load to begin", func() bool { return c.Handled(t, "Put") > 0 })
+			etcdtest.Eventually(t, 20*time.Second, "the load to begin", func() bool { return c.Handled(t, "Put") > before })
 			cancel(errors.New(cause))
 		}()
 		got, out, errs := commandLine(ctx, "benchmark write --engine=h2 --rate=200 --duration=1m --format=json --endpoints="+c.Member(0).Endpoint())

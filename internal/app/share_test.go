@@ -17,7 +17,9 @@ import (
 func TestScrapersShareRounds(t *testing.T) {
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
-	s := start(t, e.Endpoints())
+	s := start(t, e.Endpoints(), func(o *Options) { // only scrapes cause rounds, however slow they are
+		o.Watch.HealthInterval, o.Watch.MetricsInterval = time.Hour, time.Hour
+	})
 	s.scrape("10")
 	stall(t, s)
 
@@ -41,7 +43,7 @@ func TestScrapersShareRounds(t *testing.T) {
 
 	// Two replicas with an offset: each scrape needs its own round, and no more. An election on a
 	// busy machine causes further calls, so it may take several attempts.
-	etcdtest.Eventually(t, time.Minute, "60 calls of each kind for 20 scrapes one after the other", func() bool {
+	etcdtest.Eventually(t, 3*time.Minute, "60 calls of each kind for 20 scrapes one after the other", func() bool {
 		before := handled(e, t)
 		for range 20 {
 			s.scrape("10")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -123,9 +124,16 @@ func TestNoLeaks(t *testing.T) {
 			etcdtest.OK(t, s.Wire(fake.Serve))
 			s.Tell(fake.Script{})
 		}
-		for _, c := range all {
-			etcdtest.Eventually(t, time.Minute, "all members to be confirmed", func() bool { return judge(t, c).VotersConfirmed.V == 5 })
-		}
+		// On a busy machine, the first ones may have closed their idle connections before the last is done.
+		etcdtest.Eventually(t, 5*time.Minute, "all observers to be connected", func() bool {
+			for _, c := range all {
+				etcdtest.Eventually(t, time.Minute, "all members to be confirmed", func() bool { return judge(t, c).VotersConfirmed.V == 5 })
+			}
+			return !slices.ContainsFunc(f.Servers(), func(s *fake.Server) bool {
+				open, _ := s.Connections()
+				return open < clients
+			})
+		})
 	}
 	cycle()
 	settled()
