@@ -43,7 +43,7 @@ func TestScrapersShareRounds(t *testing.T) {
 
 	// Two replicas with an offset: each scrape needs its own round, and no more. An election on a
 	// busy machine causes further calls, so it may take several attempts.
-	etcdtest.Eventually(t, 3*time.Minute, "60 calls of each kind for 20 scrapes one after the other", func() bool {
+	etcdtest.Eventually(t, time.Minute, "60 calls of each kind for 20 scrapes one after the other", func() bool {
 		before := handled(e, t)
 		for range 20 {
 			s.scrape("10")

@@ -137,7 +137,7 @@ func (r *rig) quiet() {
 			r.Logf("before the fault, waiting or firing: %v", r.seen.active())
 		}
 	}()
-	etcdtest.Eventually(r, recover, "the members as targets, and no alert", func() bool {
+	etcdtest.Eventually(r, time.Minute, "the members as targets, and no alert", func() bool {
 		r.seen.mu.Lock()
 		looked := r.seen.now != nil
 		r.seen.mu.Unlock()
