@@ -1,8 +1,6 @@
 package etcdmonitor_test
 
 import (
-	"bufio"
-	"bytes"
 	"fmt"
 	"go/ast"
 	"go/importer"
@@ -16,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/promise"
 )
 
@@ -64,10 +63,13 @@ func importable(t *testing.T) *goPackages {
 			p.paths = append(p.paths, path)
 		}
 	}
+	compiled, err := buildtest.Script(t.Context(), "compile.sh", append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, p.paths...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
 	exports := map[string]string{}
-	lines := bufio.NewScanner(bytes.NewReader(goList(t, append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, p.paths...)...)))
-	for lines.Scan() {
-		path, file, _ := strings.Cut(lines.Text(), " ")
+	for line := range strings.SplitSeq(compiled, "\n") {
+		path, file, _ := strings.Cut(line, " ")
 		exports[path] = file
 	}
 	p.Importer = importer.ForCompiler(p.files, "gc", func(path string) (io.ReadCloser, error) {
