@@ -17,8 +17,7 @@ GO ?= go
 P ?= 4
 TIMEOUT ?= 30m
 # The packages that `make test` tests, in this order: the longest first, so that none is
-# left at the end. But tools/faults is among the last: beside the others, its members are slow, and
-# raise alerts.
+# left at the end.
 PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./...
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
@@ -85,14 +84,21 @@ check: ## formatting, vet and the tests that start no etcd: before every commit
 	$(GO) test ./deploy ./rules -run '^Test(SchemaKnowsTheConfiguration|ChartHoldsWhatIsShipped|AlertsAreTheList|Labels|Annotations|Runbooks|MetricsExist|ThresholdsFallBackToTheDefaults|Document|PrometheusRule)$$'
 	$(GO) test $(PROMISES) -run '^TestPromise'
 
+# tools/faults waits for minutes, and raises alerts if its members get the processor late. So it
+# runs beside the other packages, and these have a lower priority, unless PACKAGES was given. The
+# pipe only starts both at once.
+FAULTS_FIRST = others=$$($(GO) list ./... | grep -v '/tools/faults$$'); \
+	{ $$test ./tools/faults >&3 | nice -n 10 $$test $(filter-out ./...,$(PACKAGES)) $$others; } 3>&1
+
 .PHONY: test
 test: tools ## all tests, against real etcd, with the race detector where it can run; the slowest are listed
 	$(COMPILE) -o .build/testlog ./tools/testlog
 	$(COMPILE) -o .build/member ./tools/run
 	@# Without the race detector, as released, this package makes its system calls in another way.
 	$(COMPILE) test -vet off ./internal/socket
-	@race='$(RACE)'; rc=0; set -x; ETCDTEST_MEMBER='$(CURDIR)/.build/member' \
-		$(GO) test -json -vet all $$race -p $(P) -timeout $(TIMEOUT) $(PACKAGES) | .build/testlog || rc=$$?; set +x; \
+	@race='$(RACE)'; rc=0; export ETCDTEST_MEMBER='$(CURDIR)/.build/member'; \
+		test="$(GO) test -json -vet all $$race -p $(P) -timeout $(TIMEOUT)"; echo "$$test" $(PACKAGES); \
+		$(if $(filter file,$(origin PACKAGES)),$(FAULTS_FIRST),$$test $(PACKAGES)) | .build/testlog || rc=$$?; \
 		[ -n "$$race" ] || $(NO_RACE); exit $$rc
 
 # The Kubernetes for tests: a release to download, such as 1.34. By default, the
