@@ -25,10 +25,3 @@ func access(path string) error {
 	}
 	return nil
 }
-
-// Same reports whether two files or directories are on one file system. It is true if that is
-// unknown.
-func Same(a, b string) bool {
-	var one, other unix.Stat_t
-	return unix.Stat(a, &one) != nil || unix.Stat(b, &other) != nil || one.Dev == other.Dev
-}

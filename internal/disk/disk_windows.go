@@ -1,11 +1,6 @@
 package disk
 
-import (
-	"path/filepath"
-	"strings"
-
-	"golang.org/x/sys/windows"
-)
+import "golang.org/x/sys/windows"
 
 // Of returns the space of the file system with that directory; ok is false if it is unknown.
 func Of(dir string) (space Space, ok bool) {
@@ -22,11 +17,3 @@ func Of(dir string) (space Space, ok bool) {
 
 // access is decided by lists that only the system can evaluate, when the file is opened.
 func access(string) error { return nil }
-
-// Same reports whether two files or directories are on one file system. It is true if that is
-// unknown.
-func Same(a, b string) bool {
-	a, errA := filepath.Abs(a)
-	b, errB := filepath.Abs(b)
-	return errA != nil || errB != nil || strings.EqualFold(filepath.VolumeName(a), filepath.VolumeName(b))
-}
