@@ -18,22 +18,21 @@ type clients struct {
 	cancel context.CancelFunc
 	all    sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	waited  map[cluster.ID]time.Duration
-	waiting map[cluster.ID]time.Time // start of the running read
+	ids    []cluster.ID
+	waited []time.Duration // the longest read through each of ids; only its client uses it until stop
 }
 
 // newClients starts to measure. read makes one read and returns when it has
-// ended.
+// ended, or its context has.
 func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clients {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &clients{cancel: cancel, waited: map[cluster.ID]time.Duration{}, waiting: map[cluster.ID]time.Time{}}
-	for _, id := range ids {
+	c := &clients{cancel: cancel, ids: ids, waited: make([]time.Duration, len(ids))}
+	for i, id := range ids {
 		c.all.Go(func() {
 			for ctx.Err() == nil {
-				c.begin(id)
+				began := time.Now()
 				read(ctx, id)
-				c.end(id)
+				c.waited[i] = max(c.waited[i], time.Since(began))
 				etcd.Sleep(ctx, clientPause)
 			}
 		})
@@ -41,42 +40,17 @@ func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clien
 	return c
 }
 
-func (c *clients) begin(id cluster.ID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.waiting[id] = time.Now()
-}
-
-func (c *clients) end(id cluster.ID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.waited[id] = max(c.waited[id], time.Since(c.waiting[id]))
-	delete(c.waiting, id)
-}
-
-// longest returns the longest wait of a read through the member own, and through
-// any other, in seconds.
-func (c *clients) longest(own cluster.ID) (through, others float64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	count := func(id cluster.ID, d time.Duration) {
-		if id == own {
-			through = max(through, d.Seconds())
+// stop ends the reads. It returns the longest wait of a read through the member own, and
+// through any other, in seconds. A read that was still waiting counts too.
+func (c *clients) stop(own cluster.ID) (through, others float64) {
+	c.cancel()
+	c.all.Wait()
+	for i, d := range c.waited {
+		if c.ids[i] == own {
+			through = d.Seconds()
 		} else {
 			others = max(others, d.Seconds())
 		}
 	}
-	for id, d := range c.waited {
-		count(id, d)
-	}
-	for id, since := range c.waiting {
-		count(id, time.Since(since))
-	}
 	return through, others
-}
-
-// stop ends the reads.
-func (c *clients) stop() {
-	c.cancel()
-	c.all.Wait()
 }

@@ -192,14 +192,13 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	r.notify()
 	began := time.Now()
 	clients := r.hands.clients(f)
-	defer clients.stop()
 	err = r.do(context.WithoutCancel(ctx), d, &f, &s)
 	if err == nil {
 		f, err = r.settled(ctx, d, &s)
 	}
 	result.Step, result.Took = s, time.Since(began).Seconds()
+	own, others := clients.stop(s.member)
 	if s.Action == Defrag {
-		own, others := clients.longest(s.member)
 		result.OwnClients = &own
 		if len(f.Members) > 1 {
 			result.OtherClients = &others
