@@ -38,7 +38,8 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 // commands for those that have not.
 func (f *Facts) remainder(steps []Step) string {
 	var done, next []string
-	var old cluster.ID // whose URLs the new member may take over
+	var old cluster.ID        // whose URLs the new member may take over
+	var added *cluster.Member // the new one, if it is in the member list
 	add := func(is bool, what string, commands ...string) {
 		if is {
 			done = append(done, what)
@@ -53,14 +54,14 @@ func (f *Facts) remainder(steps []Step) string {
 			old = s.member
 			add(cluster.Listed(f.List, s.member).ID == 0, s.Member+" was removed", "`"+command("remove", s.Member)+"`")
 		case AddLearner:
-			add(f.withPeerURLs(s.PeerURLs, old) != nil, s.Member+" was added as a learner", "`"+command("add", s.Member, urls)+"`")
+			added = f.withPeerURLs(s.PeerURLs, old)
+			add(added != nil, s.Member+" was added as a learner", "`"+command("add", s.Member, urls)+"`")
 		case AwaitMember:
-			m := f.added(steps, s.Member, old)
-			add(m != nil && m.Started, s.Member+" has started", "start "+s.Member)
+			add(added != nil && added.Started, s.Member+" has started", "start "+s.Member)
 		case PromoteMember:
 			m := f.Member(s.member)
 			if s.member == 0 {
-				m = f.added(steps, s.Member, old)
+				m = added
 			}
 			add(m != nil && !m.Learner, s.Member+" votes", "`"+command("promote", s.Member)+"`")
 		case UpdateMember:
@@ -74,17 +75,6 @@ func (f *Facts) remainder(steps []Step) string {
 		return strings.Join(done, ", ")
 	}
 	return "So far, " + strings.Join(done, ", ") + ". To continue: " + strings.Join(next, ", then ")
-}
-
-// added returns the member that these steps add under that name, or nil if it is not in
-// the member list.
-func (f *Facts) added(steps []Step, name string, old cluster.ID) *cluster.Member {
-	for _, s := range steps {
-		if s.Action == AddLearner && s.Member == name {
-			return f.withPeerURLs(s.PeerURLs, old)
-		}
-	}
-	return nil
 }
 
 // withPeerURLs returns the member with these peer URLs that is not the old one, or nil.

@@ -150,29 +150,22 @@ func (r *runner) locked(ctx context.Context, o Operation, p Plan) (err error) {
 
 // steps does the steps of a plan in their order.
 func (r *runner) steps(ctx context.Context, p Plan) error {
-	steps := slices.Clone(p.Steps)
-	for i := range steps {
-		if i > 0 && steps[i-1].Action == Defrag && steps[i].Action != Disarm && !etcd.Sleep(ctx, p.pause) {
+	var added Step // that of the new member, whose ID the plan cannot know
+	for i, s := range p.Steps {
+		if i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm && !etcd.Sleep(ctx, p.pause) {
 			return ctx.Err()
 		}
-		if err := r.step(ctx, steps[i]); err != nil {
+		if s.member == 0 && s.Member == added.Member {
+			s.member, s.ID = added.member, added.ID
+		}
+		if err := r.step(ctx, s); err != nil {
 			return err
 		}
-		if steps[i].Action == AddLearner {
-			r.hand(steps[i+1:])
+		if s.Action == AddLearner {
+			added = r.result.Steps[len(r.result.Steps)-1].Step
 		}
 	}
 	return nil
-}
-
-// hand passes the ID of the member that was just added to the later steps.
-func (r *runner) hand(later []Step) {
-	added := r.result.Steps[len(r.result.Steps)-1].Step
-	for i := range later {
-		if later[i].member == 0 && later[i].Member == added.Member {
-			later[i].member, later[i].ID = added.member, added.ID
-		}
-	}
 }
 
 // step does one step. Once begun, it is completed even if ctx ends.
