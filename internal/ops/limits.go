@@ -110,25 +110,17 @@ func (f *Facts) learners() (list []string) {
 // inTheWay describes a member because of which no other can be added, and the commands
 // that help.
 func (f *Facts) inTheWay(m *cluster.Member) string {
-	if why, help := f.hitch(m); why != "" {
-		return f.described(m) + ": " + why + ": " + help
-	}
-	return f.described(m)
-}
-
-// hitch returns why a member is no voting member in service, and what to do about it;
-// both are empty if it is one.
-func (f *Facts) hitch(m *cluster.Member) (why, help string) {
+	why, help := trouble(m), "repair it"
 	remove := "remove it with `" + command("remove", reference(m)) + "`"
-	switch why = trouble(m); {
+	switch {
 	case !m.Started:
-		return why, "start it, or " + remove
+		help = "start it, or " + remove
 	case m.Learner:
-		return "it is a learner", "promote it with `" + command("promote", reference(m)) + "`, or " + remove
-	case why != "" && f.removable(m.ID) == nil:
-		return why, "repair it, or " + remove
-	case why != "":
-		return why, "repair it"
+		why, help = "it is a learner", "promote it with `"+command("promote", reference(m))+"`, or "+remove
+	case why == "": // a voting member in service
+		return f.described(m)
+	case f.removable(m.ID) == nil:
+		help = "repair it, or " + remove
 	}
-	return "", ""
+	return f.described(m) + ": " + why + ": " + help
 }
