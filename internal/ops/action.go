@@ -223,8 +223,7 @@ const roomShare = 0.95
 // room returns an error if the alarm NOSPACE would soon be raised again, or if that
 // is not known.
 func (f *Facts) room() error {
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		if !m.Listed || !m.Started {
 			continue
 		}

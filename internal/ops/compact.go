@@ -66,11 +66,11 @@ func (c CompactHistory) add(p *Plan, f *Facts) {
 // Revision returns the highest revision of any member; 0 if unknown.
 func (f *Facts) Revision() int64 {
 	var newest int64
-	for i := range f.Members {
-		if st := f.Members[i].Status; st != nil {
-			newest = max(newest, st.Revision.V)
+	for _, m := range f.Members {
+		if m.Status != nil {
+			newest = max(newest, m.Status.Revision.V)
 		}
-		newest = max(newest, f.Members[i].Read.Revision.V)
+		newest = max(newest, m.Read.Revision.V)
 	}
 	return newest
 }
@@ -116,9 +116,9 @@ const calm = 5
 // in the space in use.
 func freeing(f *Facts, s *Step) error {
 	var used int64
-	for i := range f.Members {
-		if st := f.Members[i].Status; st != nil {
-			used += st.DBInUse.V
+	for _, m := range f.Members {
+		if m.Status != nil {
+			used += m.Status.DBInUse.V
 		}
 	}
 	if used < s.before || s.before == 0 {
@@ -170,8 +170,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 // crowded returns an error for a member that will have little space left even
 // after a defragmentation.
 func (f *Facts) crowded() error {
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		quota := f.Quotas[m.ID].Bytes
 		if m.Status != nil && quota > 0 && float64(m.Status.DBInUse.V) > roomShare*quota {
 			return errors.New("Of the quota of " + cluster.Bytes(quota) + ", " + m.Label + " uses " + cluster.Bytes(float64(m.Status.DBInUse.V)) +

@@ -18,8 +18,7 @@ func (f *Facts) Copyable() error {
 	if f.NoSpace() {
 		return nil
 	}
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		if m.Status == nil || !m.Status.DBInUse.OK {
 			continue // no snapshot can come from it
 		}

@@ -107,14 +107,13 @@ func releaseOf(m *cluster.Member) (r cluster.Release) {
 // version. They convert it some seconds after a change, and only while all of them answer.
 // Until then, an older etcd does not start with it.
 func (f *Facts) converted(to cluster.Release) (err error) {
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		if m.Status == nil {
 			return fmt.Errorf("%s does not answer", m.Label)
 		}
 		has, ok := cluster.ParseRelease(m.Status.StorageVersion)
 		if !ok {
-			has = releaseOf(m) // 3.5 does not report the format
+			has = releaseOf(&m) // 3.5 does not report the format
 		}
 		if has.Minor() != to {
 			err = fmt.Errorf("the data of %s still has the format of etcd %s", m.Label, minor(has))

@@ -61,9 +61,8 @@ func trouble(m *cluster.Member) string {
 // Troubles returns the members that the cluster cannot rely on, with the reasons. A
 // learner that is catching up is one of them.
 func (f *Facts) Troubles() (list []string) {
-	for i := range f.Members {
-		m := &f.Members[i]
-		why := trouble(m)
+	for _, m := range f.Members {
+		why := trouble(&m)
 		if why == "" && m.Learner {
 			if err := f.caughtUp(m.ID); err != nil {
 				why = err.Error()
@@ -167,9 +166,8 @@ func (f *Facts) spare(id cluster.ID, outage bool) error {
 // absent returns the other voters that are in trouble, with the reasons.
 func (f *Facts) absent(except cluster.ID) string {
 	var list []string
-	for i := range f.Members {
-		m := &f.Members[i]
-		if why := trouble(m); why != "" && !m.Learner && m.ID != except {
+	for _, m := range f.Members {
+		if why := trouble(&m); why != "" && !m.Learner && m.ID != except {
 			list = append(list, m.Label+": "+why)
 		}
 	}

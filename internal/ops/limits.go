@@ -46,8 +46,7 @@ func (l limits) connected(voters int) int {
 // limits returns the strictest limits of the voting members that answer, as any of
 // them may be asked.
 func (f *Facts) limits() (l limits, version string) {
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		if m.Learner || m.Status == nil {
 			continue
 		}
@@ -68,18 +67,17 @@ func (f *Facts) limits() (l limits, version string) {
 func (f *Facts) addable(gone cluster.ID) error {
 	l, version := f.limits()
 	voters, absent, learners := 0, []string{}, []string{}
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		switch {
 		case !m.Listed || m.ID == gone:
 		case m.Learner:
-			learners = append(learners, f.inTheWay(m))
+			learners = append(learners, f.inTheWay(&m))
 		case !m.Started:
-			return errors.New(f.inTheWay(m))
+			return errors.New(f.inTheWay(&m))
 		default:
 			voters++
-			if trouble(m) != "" && (gone != 0 || m.Up.OK && !m.Up.V && !m.Unreached) {
-				absent = append(absent, f.inTheWay(m))
+			if trouble(&m) != "" && (gone != 0 || m.Up.OK && !m.Up.V && !m.Unreached) {
+				absent = append(absent, f.inTheWay(&m))
 			}
 		}
 	}

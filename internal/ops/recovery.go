@@ -121,8 +121,7 @@ func strangers(f *Facts, logs map[string]Log) []string {
 // member returned a member list, it uses that of the first survivor.
 func (r *Recovery) survivors(f *Facts, logs map[string]Log) []Survivor {
 	list := []Survivor{}
-	for i := range f.Members {
-		m := &f.Members[i]
+	for _, m := range f.Members {
 		if st := m.Status; st != nil && !m.Learner && st.RaftIndex.OK {
 			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: st.RaftIndex.V, id: m.ID})
 		}
