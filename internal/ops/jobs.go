@@ -56,9 +56,8 @@ type Jobs struct {
 	end  context.CancelFunc
 	all  sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	stopped bool
-	jobs    []*Job // oldest first
+	mu   sync.Mutex // guards the fields below, and the end of base, after which no job starts
+	jobs []*Job     // oldest first
 }
 
 // NewJobs returns an empty Jobs.
@@ -71,9 +70,8 @@ func NewJobs(log *slog.Logger) *Jobs {
 // Stop ends all running jobs after their current step, and waits for them.
 func (j *Jobs) Stop() {
 	j.mu.Lock()
-	j.stopped = true
-	j.mu.Unlock()
 	j.end()
+	j.mu.Unlock()
 	j.all.Wait()
 }
 
@@ -132,7 +130,7 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, then func(error)) (Job
 	switch {
 	case job == nil || job.Cluster != c.Name:
 		return Job{}, ErrNoJob
-	case j.stopped:
+	case j.base.Err() != nil:
 		return Job{}, ErrStopping
 	case job.State != Planned:
 		return Job{}, ErrNotPlanned
@@ -145,12 +143,10 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, then func(error)) (Job
 	if err != nil {
 		return Job{}, err
 	}
-	var ctx context.Context
-	ctx, job.cancel = context.WithCancel(j.base)
-	job.State, job.By = Running, by
-	end := job.cancel
+	ctx, cancel := context.WithCancel(j.base)
+	job.State, job.By, job.cancel = Running, by, cancel
 	j.all.Go(func() {
-		defer end()
+		defer cancel()
 		defer cluster.Close()
 		r, err := cluster.Run(ctx, job.operation, job.Plan, func(r Result) { j.note(job, r) })
 		j.note(job, r)
