@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +65,6 @@ func Open(o Options) (*Cluster, error) {
 	if o.Patience == (Patience{}) {
 		o.Patience = DefaultPatience
 	}
-	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	observer, err := observe.New(observe.Options{Cluster: o.Cluster, Logger: o.Logger})
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -41,8 +40,7 @@ func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Du
 	if limit <= 0 {
 		limit = swapTimeout
 	}
-	log := slog.New(slog.DiscardHandler) // errors contain everything
-	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c, Logger: log})
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c}) // no log: errors contain everything
 	if err != nil {
 		return Swapped{}, err
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -108,8 +107,7 @@ func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) 
 // each calls try with one member after the other, the best first, until one
 // succeeds.
 func (o Options) each(ctx context.Context, try func(source) (backup.Record, error)) (backup.Record, error) {
-	log := slog.New(slog.DiscardHandler) // errors contain everything
-	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster, Logger: log})
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster}) // no log: errors contain everything
 	if err != nil {
 		return backup.Record{}, err
 	}
