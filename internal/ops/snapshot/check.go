@@ -36,23 +36,13 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 		return r, fmt.Errorf("%s is a valid snapshot, but not the one that its record describes: if it is the right one, remove %s", file, file+backup.RecordSuffix)
 	}
 	r.SHA256, r.Size, r.Tail, r.Copied = c.SHA256, c.Size, c.tail, c.Copied
-	p, err := c.prove(file, work, minFree)
+	database, done, err := c.unpack(file, work, minFree)
+	if err == nil {
+		defer done()
+		err = prove(&r, database, work, minFree)
+	}
 	if errors.Is(err, syscall.ENOSPC) {
 		r.ProvenAt = proven // there was no new test, and the backup is the same
 	}
-	if err != nil {
-		return r, err
-	}
-	p.note(&r)
-	return r, nil
-}
-
-// prove is [Prove] for a backup that may be packed.
-func (c Contents) prove(file, work string, minFree int64) (Proof, error) {
-	database, done, err := c.unpack(file, work, minFree)
-	if err != nil {
-		return Proof{}, err
-	}
-	defer done()
-	return Prove(database, work, c.Copied, minFree)
+	return r, err
 }

@@ -12,31 +12,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
 )
 
-// Proof is the result of a test restore.
-type Proof struct {
-	Revision int64
-	Keys     int
-}
-
-// Prove restores a snapshot as a separate member, in a temporary directory below
+// prove restores a snapshot as a separate member, in a temporary directory below
 // work, and reads the whole result: its pages must be consistent and every key
 // must be readable. This needs as much disk space as the snapshot, and memory for
 // all keys.
 //
-// If copied is set, the file is a copied database without a hash.
+// If the test succeeds, prove notes the result in r. If r.Copied is set, the file is a copied
+// database without a hash.
 //
 // If less than minFree bytes would stay free, the error is ENOSPC; see [Options].
-func Prove(file, work string, copied bool, minFree int64) (p Proof, err error) {
+func prove(r *backup.Record, file, work string, minFree int64) (err error) {
 	info, err := os.Stat(file)
 	if err != nil {
-		return p, err
+		return err
 	}
 	if err := room(work, info.Size()+walFile, minFree); err != nil {
-		return p, err
+		return err
 	}
 	directory, done, err := backup.Workplace(work, "restore-test")
 	if err != nil {
-		return p, writeError{fmt.Errorf("no directory to restore it in: %w", err)}
+		return writeError{fmt.Errorf("no directory to restore it in: %w", err)}
 	}
 	defer done()
 	defer survive(&err, file+" cannot be restored in "+work)
@@ -47,16 +42,17 @@ func Prove(file, work string, copied bool, minFree int64) (p Proof, err error) {
 	if err := etcdutl.Restore(snapshot.RestoreConfig{
 		SnapshotPath: file, Name: "proof", OutputDataDir: data,
 		PeerURLs: []string{peer}, InitialCluster: "proof=" + peer, InitialClusterToken: "proof",
-		SkipHashCheck: copied,
+		SkipHashCheck: r.Copied,
 	}); err != nil {
-		return p, fmt.Errorf("%s cannot be restored: %w", file, err)
+		return fmt.Errorf("%s cannot be restored: %w", file, err)
 	}
 	status, err := etcdutl.Status(filepath.Join(data, "member", "snap", "db"))
 	if err != nil {
-		return p, fmt.Errorf("%s was restored, but cannot be read: %w", file, err)
+		return fmt.Errorf("%s was restored, but cannot be read: %w", file, err)
 	}
 	// An empty database is at revision 1, but no key in it says so.
-	return Proof{Revision: max(status.Revision, 1), Keys: status.TotalKey}, nil
+	r.Revision, r.Keys, r.ProvenAt = max(status.Revision, 1), status.TotalKey, now()
+	return nil
 }
 
 // Status is what `etcdutl snapshot status` reports about a database.

@@ -73,11 +73,13 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 			return r, err
 		}
 		if !o.Unproven {
-			err := s.prove(&r, part.Name(), o.Work, o.MinFree)
-			if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) { // better than having no backup
+			switch err := prove(&r, part.Name(), o.Work, o.MinFree); {
+			case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT): // better than having no backup
 				o.notice("the backup was not tested: " + err.Error())
-			} else if err != nil {
+			case err != nil:
 				return r, err
+			case r.Revision < s.revision:
+				return r, fmt.Errorf("its backup ends at revision %d, although it had confirmed revision %d before", r.Revision, s.revision)
 			}
 		}
 		at, name := backup.Of(file)
@@ -172,24 +174,6 @@ func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.R
 	r.SHA256, err = d.check()
 	r.Size, r.Tail = d.size, hex.EncodeToString(d.last)
 	return r, err
-}
-
-// prove makes a test restore and adds the result to the record.
-func (s source) prove(r *backup.Record, file, work string, minFree int64) error {
-	p, err := Prove(file, work, false, minFree)
-	if err != nil {
-		return err
-	}
-	if p.Revision < s.revision {
-		return fmt.Errorf("its backup ends at revision %d, although it had confirmed revision %d before", p.Revision, s.revision)
-	}
-	p.note(r)
-	return nil
-}
-
-// note adds the proof to the record.
-func (p Proof) note(r *backup.Record) {
-	r.Revision, r.Keys, r.ProvenAt = p.Revision, p.Keys, now()
 }
 
 // whoAmI returns the user and the host of this process. On Kubernetes the host is
