@@ -25,26 +25,25 @@ func (c *Census) WriteText(w io.Writer) error {
 	t := &text{total: c.Database.Total}
 	d := c.Database
 	t.line("%s of database at revision %d, %s", size(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
-	t.table("USED FOR\tSIZE\tOF FILE\t", func(row func(...any)) {
-		row("current values", t.share(c.Bytes))
-		row("old revisions", t.share(c.OldBytes))
-		row("free pages", t.share(d.Free))
-		row("the rest of the file", t.share(d.Other))
-	})
-	t.line("")
-	t.line("A defragmentation (ctl defrag) would shrink it to %s, and after a compaction (ctl compact) to %s.", size(d.Defragmented), size(d.Compacted))
+	t.line("\nUSED FOR\tSIZE\tOF FILE\t")
+	t.line("current values\t%s", t.share(c.Bytes))
+	t.line("old revisions\t%s", t.share(c.OldBytes))
+	t.line("free pages\t%s", t.share(d.Free))
+	t.line("the rest of the file\t%s", t.share(d.Other))
+	t.line("\nA defragmentation (ctl defrag) would shrink it to %s, and after a compaction (ctl compact) to %s.", size(d.Defragmented), size(d.Compacted))
 	t.growth(c.Growth)
 	t.kubernetes(c.Kubernetes)
 	if others := c.Heavy(); len(others) > 0 { // the keys that are not of Kubernetes
-		t.groups("PREFIX", "KEYS", t.first(others, manyRows))
+		t.groups("PREFIX", "KEYS", first(others, manyRows))
 	}
 	t.notes(c)
 	t.keys("LARGEST KEY", c.Largest)
 	t.keys("MOST REWRITTEN KEY", c.Rewritten)
-	_, err := io.WriteString(w, t.String())
+	_, err := io.WriteString(w, aligned(t.String()))
 	return err
 }
 
+// text is a census as it is printed. The cells of its tables are separated by tabs.
 type text struct {
 	strings.Builder
 
@@ -53,25 +52,16 @@ type text struct {
 
 func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
 
-// table prints columns below their headings. The cells of a row are separated by tabs.
-func (t *text) table(headings string, rows func(row func(cells ...any))) {
-	t.line("")
-	var b strings.Builder
-	tw := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tw, headings)
-	rows(func(cells ...any) {
-		for i, cell := range cells {
-			if i > 0 {
-				fmt.Fprint(tw, "\t")
-			}
-			fmt.Fprint(tw, cell)
-		}
-		fmt.Fprintln(tw)
-	})
+// aligned aligns the columns of each table in a text. A line without tabs ends a table.
+func aligned(text string) string {
+	var padded, trimmed strings.Builder
+	tw := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
+	fmt.Fprint(tw, text)
 	_ = tw.Flush()
-	for line := range strings.Lines(b.String()) { // an empty last cell leaves blanks
-		t.line("%s", strings.TrimRight(line, " \n"))
+	for line := range strings.Lines(padded.String()) { // an empty last cell leaves blanks
+		fmt.Fprintln(&trimmed, strings.TrimRight(line, " \n"))
 	}
+	return trimmed.String()
 }
 
 // share returns three cells: a size, its percentage of the file, and a bar.
@@ -99,8 +89,7 @@ func (t *text) growth(g *Growth) {
 	if g == nil {
 		return
 	}
-	t.line("")
-	t.line("Since %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, signed(g.Database), signed(g.Stored()))
+	t.line("\nSince %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, signed(g.Database), signed(g.Stored()))
 	for _, list := range []struct {
 		heading string
 		groups  []Group
@@ -108,11 +97,10 @@ func (t *text) growth(g *Growth) {
 		if len(list.groups) == 0 || list.heading == "PREFIX" && len(g.Resources) > 0 {
 			continue
 		}
-		t.table(list.heading+"\tCHANGE\tKEYS\tOLD REVISIONS", func(row func(...any)) {
-			for _, g := range t.first(list.groups, fewRows) {
-				row(plain(g.Name), signed(g.Stored()), fmt.Sprintf("%+d", g.Keys), fmt.Sprintf("%+d", g.OldRevisions))
-			}
-		})
+		t.line("\n%s\tCHANGE\tKEYS\tOLD REVISIONS", list.heading)
+		for _, g := range first(list.groups, fewRows) {
+			t.line("%s\t%s\t%+d\t%+d", plain(g.Name), signed(g.Stored()), g.Keys, g.OldRevisions)
+		}
 	}
 }
 
@@ -120,29 +108,27 @@ func (t *text) kubernetes(k *Kubernetes) {
 	if k == nil {
 		return
 	}
-	t.table("KUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE", func(row func(...any)) {
-		for _, g := range t.first(k.Resources, manyRows) {
-			namespace := ""
-			if g.Namespace != "" {
-				namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), cluster.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
-			}
-			row(plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
+	t.line("\nKUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE")
+	for _, g := range first(k.Resources, manyRows) {
+		namespace := ""
+		if g.Namespace != "" {
+			namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), cluster.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
 		}
-	})
-	t.groups("NAMESPACE", "OBJECTS", t.first(k.Namespaces, fewRows))
+		t.line("%s\t%s\t%d\t%d\t%s", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
+	}
+	t.groups("NAMESPACE", "OBJECTS", first(k.Namespaces, fewRows))
 }
 
 // groups prints the sizes of groups, with the headings for their names and their keys.
 func (t *text) groups(name, keys string, groups []Group) {
-	t.table(name+"\tSIZE\tOF FILE\t\t"+keys+"\tOLD REVISIONS", func(row func(...any)) {
-		for _, g := range groups {
-			row(plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions)
-		}
-	})
+	t.line("\n%s\tSIZE\tOF FILE\t\t%s\tOLD REVISIONS", name, keys)
+	for _, g := range groups {
+		t.line("%s\t%s\t%d\t%d", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions)
+	}
 }
 
 // first returns the first n groups, and the others as one.
-func (t *text) first(groups []Group, n int) []Group {
+func first(groups []Group, n int) []Group {
 	if len(groups) <= n+1 {
 		return groups
 	}
@@ -190,11 +176,10 @@ func (t *text) keys(heading string, keys []Key) {
 	if len(keys) == 0 {
 		return
 	}
-	t.table(heading+"\tSIZE\tREVISIONS\tWRITES", func(row func(...any)) {
-		for _, k := range keys[:min(len(keys), fewRows)] {
-			row(plain(k.Key), size(k.Bytes), k.Revisions, k.Writes)
-		}
-	})
+	t.line("\n%s\tSIZE\tREVISIONS\tWRITES", heading)
+	for _, k := range keys[:min(len(keys), fewRows)] {
+		t.line("%s\t%s\t%d\t%d", plain(k.Key), size(k.Bytes), k.Revisions, k.Writes)
+	}
 }
 
 // plain returns the name of a key so that it stays in its row.
