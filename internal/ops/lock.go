@@ -60,10 +60,8 @@ func (l Locked) Error() string {
 
 var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the role root")
 
-// lostError is returned if our lock was released by someone else.
-type lostError struct{}
-
-func (lostError) Error() string { return "the lock of this operation was released by someone else" }
+// errLost is returned if our lock was released by someone else.
+var errLost = errors.New("the lock of this operation was released by someone else")
 
 // keptError is returned if our lock could not be released.
 type keptError struct{ error }
@@ -128,7 +126,7 @@ func (l *lock) still(ctx context.Context) error {
 		}
 	}
 	if len(all) == 0 {
-		return lostError{}
+		return errLost
 	}
 	return nil
 }

@@ -202,7 +202,7 @@ func testLock(t *testing.T, one, two *Cluster) {
 	etcdtest.OK(t, two.Unlock(t.Context(), []Holder{{ID: "one that has ended"}}))
 	etcdtest.OK(t, first.still(t.Context()))
 	etcdtest.OK(t, two.Unlock(t.Context(), holders))
-	if _, lost := errors.AsType[lostError](first.still(t.Context())); !lost {
+	if !errors.Is(first.still(t.Context()), errLost) {
 		t.Error("the first one does not notice that it has lost the lock")
 	}
 	again, err := two.lock(t.Context(), "compact")

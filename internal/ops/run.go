@@ -221,9 +221,8 @@ func (r *runner) until(ctx context.Context, patience time.Duration, done func(*F
 		if err == nil {
 			err = done(&f)
 		}
-		_, lost := errors.AsType[lostError](err)
 		switch {
-		case err == nil || lost:
+		case err == nil || errors.Is(err, errLost):
 			return f, err
 		case ctx.Err() != nil:
 			return f, ctx.Err()

@@ -52,7 +52,7 @@ func (s *scripted) lock(context.Context, string) (held, error) {
 
 func (s *scripted) still(context.Context) error {
 	if s.lost {
-		return lostError{}
+		return errLost
 	}
 	return nil
 }
