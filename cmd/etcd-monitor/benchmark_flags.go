@@ -15,65 +15,67 @@ import (
 type override struct {
 	textFlag
 
-	name, help string
-	isSwitch   bool
-	apply      func(c *benchmark.Config, text string) error
+	name  string
+	apply func(*benchmark.Config) error
 }
 
-// IsBoolFlag tells kingpin whether the flag needs a value.
-func (o *override) IsBoolFlag() bool { return o.isSwitch }
+// addOverride adds a flag whose text is parsed later, and then stored with set.
+func addOverride[T any](cmd *kingpin.CmdClause, name, help string, parse func(string) (T, error), set func(*benchmark.Config, T)) *override {
+	o := &override{name: name}
+	_, o.isSwitch = any(new(T)).(*bool)
+	o.apply = func(c *benchmark.Config) error {
+		v, err := parse(o.text)
+		if err == nil {
+			set(c, v)
+		}
+		return err
+	}
+	cmd.Flag(name, help).NoEnvar().IsSetByUser(&o.given).SetValue(o)
+	return o
+}
 
-// overrides lists the flags in the order of the help text.
-func overrides() []*override {
+// addOverrides adds the flags in the order of the help text.
+func addOverrides(cmd *kingpin.CmdClause) []*override {
 	type config = benchmark.Config
 	return []*override{
-		{name: "ops", help: "Number of operations (10000).", apply: setting(whole, func(c *config, n int64) { c.Ops, c.Duration = n, 0 })},
-		{name: "duration", help: "Run for this time instead of a fixed number of operations.", apply: setting(duration(0), func(c *config, d time.Duration) { c.Duration, c.Ops = d, 0 })},
-		{name: "rate", help: "Total operations per second. They are sent on schedule even if etcd falls behind, so that latencies include the waiting time. 0 sends as fast as possible (0).", apply: setting(amount, func(c *config, v float64) { c.Rate = v })},
-		{name: "warmup", help: "Duration of the warm-up before the measurement (0s).", apply: setting(duration(0), func(c *config, d time.Duration) { c.Warmup = d })},
-		{name: "ramp", help: "Time over which the load is increased before the warm-up (0s).", apply: setting(duration(0), func(c *config, d time.Duration) { c.Ramp = d })},
-		{name: "connections", help: "Number of TCP connections (10).", apply: setting(whole, func(c *config, n int64) { c.Connections = int(n) })},
-		{name: "clients", help: "Concurrent calls per connection (10).", apply: setting(whole, func(c *config, n int64) { c.Clients = int(n) })},
-		{name: "key-size", help: "Key size in bytes (32).", apply: setting(whole, func(c *config, n int64) { c.KeySize = int(n) })},
-		{name: "value-size", help: "Value size in bytes (256).", apply: setting(whole, func(c *config, n int64) { c.ValueSize = int(n) })},
-		{name: "key-space", help: "Number of distinct keys (one per operation for sequential writes, otherwise 10000).", apply: setting(whole, func(c *config, n int64) { c.KeySpace = n })},
-		{name: "keys", help: "Key distribution: sequential, uniform or zipf (sequential for writes, otherwise uniform).", apply: setting(word, func(c *config, s string) { c.Distribution = s })},
-		{name: "key-prefix", help: "Key prefix, to which each run adds a unique part (/benchmark-test).", apply: setting(word, func(c *config, s string) { c.KeyPrefix = s })},
-		{name: "read-ratio", help: "Fraction of reads in a mixed benchmark (0.7).", apply: setting(amount, func(c *config, v float64) { c.ReadRatio = v })},
-		{name: "serializable", help: "Use serializable reads, which a member answers without consulting the others. The default is linearizable.", isSwitch: true, apply: setting(truth, func(c *config, on bool) { c.Serializable = on })},
-		{name: "range-size", help: "Number of keys per range read (100).", apply: setting(whole, func(c *config, n int64) { c.RangeSize = n })},
-		{name: "count-only", help: "Range reads only count the keys.", isSwitch: true, apply: setting(truth, func(c *config, on bool) { c.CountOnly = on })},
-		{name: "txn-ops", help: "Number of writes per transaction (4).", apply: setting(whole, func(c *config, n int64) { c.TxnOps = int(n) })},
-		{name: "watchers", help: "Number of watchers that receive each write (10).", apply: setting(whole, func(c *config, n int64) { c.Watchers = int(n) })},
-		{name: "target-leader", help: "Connect to the leader only, and follow it when it changes.", isSwitch: true, apply: setting(truth, func(c *config, on bool) {
+		addOverride(cmd, "ops", "Number of operations (10000).", whole, func(c *config, n int64) { c.Ops, c.Duration = n, 0 }),
+		addOverride(cmd, "duration", "Run for this time instead of a fixed number of operations.", duration(0), func(c *config, d time.Duration) { c.Duration, c.Ops = d, 0 }),
+		addOverride(cmd, "rate", "Total operations per second. They are sent on schedule even if etcd falls behind, so that latencies include the waiting time. 0 sends as fast as possible (0).", amount, func(c *config, v float64) { c.Rate = v }),
+		addOverride(cmd, "warmup", "Duration of the warm-up before the measurement (0s).", duration(0), func(c *config, d time.Duration) { c.Warmup = d }),
+		addOverride(cmd, "ramp", "Time over which the load is increased before the warm-up (0s).", duration(0), func(c *config, d time.Duration) { c.Ramp = d }),
+		addOverride(cmd, "connections", "Number of TCP connections (10).", whole, func(c *config, n int64) { c.Connections = int(n) }),
+		addOverride(cmd, "clients", "Concurrent calls per connection (10).", whole, func(c *config, n int64) { c.Clients = int(n) }),
+		addOverride(cmd, "key-size", "Key size in bytes (32).", whole, func(c *config, n int64) { c.KeySize = int(n) }),
+		addOverride(cmd, "value-size", "Value size in bytes (256).", whole, func(c *config, n int64) { c.ValueSize = int(n) }),
+		addOverride(cmd, "key-space", "Number of distinct keys (one per operation for sequential writes, otherwise 10000).", whole, func(c *config, n int64) { c.KeySpace = n }),
+		addOverride(cmd, "keys", "Key distribution: sequential, uniform or zipf (sequential for writes, otherwise uniform).", word, func(c *config, s string) { c.Distribution = s }),
+		addOverride(cmd, "key-prefix", "Key prefix, to which each run adds a unique part (/benchmark-test).", word, func(c *config, s string) { c.KeyPrefix = s }),
+		addOverride(cmd, "read-ratio", "Fraction of reads in a mixed benchmark (0.7).", amount, func(c *config, v float64) { c.ReadRatio = v }),
+		addOverride(cmd, "serializable", "Use serializable reads, which a member answers without consulting the others. The default is linearizable.", truth, func(c *config, on bool) { c.Serializable = on }),
+		addOverride(cmd, "range-size", "Number of keys per range read (100).", whole, func(c *config, n int64) { c.RangeSize = n }),
+		addOverride(cmd, "count-only", "Range reads only count the keys.", truth, func(c *config, on bool) { c.CountOnly = on }),
+		addOverride(cmd, "txn-ops", "Number of writes per transaction (4).", whole, func(c *config, n int64) { c.TxnOps = int(n) }),
+		addOverride(cmd, "watchers", "Number of watchers that receive each write (10).", whole, func(c *config, n int64) { c.Watchers = int(n) }),
+		addOverride(cmd, "target-leader", "Connect to the leader only, and follow it when it changes.", truth, func(c *config, on bool) {
 			c.EndpointMode = benchmark.AllEndpoints
 			if on {
 				c.EndpointMode = benchmark.LeaderOnly
 			}
-		})},
-		{name: "endpoint-mode", help: "Members to connect to: all, leader or followers (all).", apply: setting(word, func(c *config, s string) { c.EndpointMode = s })},
-		{name: "timeout", help: "Timeout of each call (5s).", apply: setting(duration(0), func(c *config, d time.Duration) { c.Timeout = d })},
-		{name: "cleanup", help: "Delete the benchmark's keys afterwards (yes).", isSwitch: true, apply: setting(truth, func(c *config, on bool) { c.Keep = !on })},
-		{name: "cleanup-timeout", help: "Timeout of the cleanup; a tenth of it after an interrupt (1m).", apply: setting(duration(0), func(c *config, d time.Duration) { c.CleanupTimeout = d })},
-		{name: "fuse-quota-share", help: "Stop before a database exceeds this fraction of its space quota; 0 for no limit (0.8).", apply: setting(amount, func(c *config, v float64) { c.Fuse.QuotaShare = v })},
-		{name: "fuse-alarm", help: "Stop if an etcd alarm becomes active (yes).", isSwitch: true, apply: setting(truth, func(c *config, on bool) { c.Fuse.Alarm = on })},
-		{name: "fuse-leader-change", help: "Stop if the leader changes.", isSwitch: true, apply: setting(truth, func(c *config, on bool) { c.Fuse.LeaderChange = on })},
-		{name: "max-error-rate", help: "Maximum fraction of failed operations. If exceeded, the exit code is 4 (0.01).", apply: setting(amount, func(c *config, v float64) { c.MaxErrorRate = v })},
-		{name: "slo-profile", help: "Predefined SLOs: none, or seed for 40000 reads/s, 20000 writes/s and a p99 latency of 100 ms (none).", apply: setting(profile, func(c *config, slo benchmark.SLO) { c.SLO = slo })},
-		{name: "slo-read-throughput", help: "Minimum reads per second.", apply: setting(amount, func(c *config, v float64) { c.SLO.ReadThroughput = v })},
-		{name: "slo-write-throughput", help: "Minimum writes per second.", apply: setting(amount, func(c *config, v float64) { c.SLO.WriteThroughput = v })},
-		{name: "slo-p99-ms", help: "Maximum 99th percentile latency in milliseconds.", apply: setting(amount, func(c *config, v float64) { c.SLO.P99Seconds = v / 1000 })},
-		{name: "slo-error-rate", help: "Maximum fraction of failed operations.", apply: setting(amount, func(c *config, v float64) { c.SLO.ErrorRate, c.SLO.AskErrorRate = v, true })},
+		}),
+		addOverride(cmd, "endpoint-mode", "Members to connect to: all, leader or followers (all).", word, func(c *config, s string) { c.EndpointMode = s }),
+		addOverride(cmd, "timeout", "Timeout of each call (5s).", duration(0), func(c *config, d time.Duration) { c.Timeout = d }),
+		addOverride(cmd, "cleanup", "Delete the benchmark's keys afterwards (yes).", truth, func(c *config, on bool) { c.Keep = !on }),
+		addOverride(cmd, "cleanup-timeout", "Timeout of the cleanup; a tenth of it after an interrupt (1m).", duration(0), func(c *config, d time.Duration) { c.CleanupTimeout = d }),
+		addOverride(cmd, "fuse-quota-share", "Stop before a database exceeds this fraction of its space quota; 0 for no limit (0.8).", amount, func(c *config, v float64) { c.Fuse.QuotaShare = v }),
+		addOverride(cmd, "fuse-alarm", "Stop if an etcd alarm becomes active (yes).", truth, func(c *config, on bool) { c.Fuse.Alarm = on }),
+		addOverride(cmd, "fuse-leader-change", "Stop if the leader changes.", truth, func(c *config, on bool) { c.Fuse.LeaderChange = on }),
+		addOverride(cmd, "max-error-rate", "Maximum fraction of failed operations. If exceeded, the exit code is 4 (0.01).", amount, func(c *config, v float64) { c.MaxErrorRate = v }),
+		addOverride(cmd, "slo-profile", "Predefined SLOs: none, or seed for 40000 reads/s, 20000 writes/s and a p99 latency of 100 ms (none).", profile, func(c *config, slo benchmark.SLO) { c.SLO = slo }),
+		addOverride(cmd, "slo-read-throughput", "Minimum reads per second.", amount, func(c *config, v float64) { c.SLO.ReadThroughput = v }),
+		addOverride(cmd, "slo-write-throughput", "Minimum writes per second.", amount, func(c *config, v float64) { c.SLO.WriteThroughput = v }),
+		addOverride(cmd, "slo-p99-ms", "Maximum 99th percentile latency in milliseconds.", amount, func(c *config, v float64) { c.SLO.P99Seconds = v / 1000 }),
+		addOverride(cmd, "slo-error-rate", "Maximum fraction of failed operations.", amount, func(c *config, v float64) { c.SLO.ErrorRate, c.SLO.AskErrorRate = v, true }),
 	}
-}
-
-// addOverrides adds the flags to a command.
-func addOverrides(cmd *kingpin.CmdClause) []*override {
-	all := overrides()
-	for _, o := range all {
-		cmd.Flag(o.name, o.help).NoEnvar().IsSetByUser(&o.given).SetValue(o)
-	}
-	return all
 }
 
 // applyOverrides applies the flags that were given to c.
@@ -82,22 +84,11 @@ func applyOverrides(all []*override, c *benchmark.Config) error {
 		if !o.given {
 			continue
 		}
-		if err := o.apply(c, o.text); err != nil {
+		if err := o.apply(c); err != nil {
 			return fmt.Errorf("--%s: %w", o.name, err)
 		}
 	}
 	return nil
-}
-
-// setting returns a function that parses the text of a flag, and sets the value with set.
-func setting[T any](parse func(string) (T, error), set func(*benchmark.Config, T)) func(*benchmark.Config, string) error {
-	return func(c *benchmark.Config, s string) error {
-		v, err := parse(s)
-		if err == nil {
-			set(c, v)
-		}
-		return err
-	}
 }
 
 func profile(s string) (benchmark.SLO, error) {

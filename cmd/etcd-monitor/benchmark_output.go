@@ -38,7 +38,7 @@ func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 	cmd.Flag("pushgateway.ca-file", "File with the CA certificates to verify the Pushgateway with.").StringVar(&f.CAFile)
 	cmd.Flag("pushgateway.cert-file", "File with the client certificate.").StringVar(&f.CertFile)
 	cmd.Flag("pushgateway.key-file", "File with the private key of the client certificate.").StringVar(&f.KeyFile)
-	setSwitch(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "Do not verify the certificate of the Pushgateway.")
+	setFlag(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "", "Do not verify the certificate of the Pushgateway.", truth)
 	setFlag(cmd, &f.interval, "pushgateway.expected-interval", "", "How often this benchmark is supposed to run. An alert fires if results are overdue.", duration(0))
 	cmd.Flag("pushgateway.delete", "Do not run a benchmark, but delete the results of this cluster and type from the Pushgateway.").NoEnvar().BoolVar(&f.delete)
 	cmd.Flag("push-required", "Exit with code 5 if the results cannot be pushed. By default, that is only a warning.").NoEnvar().BoolVar(&f.required)

@@ -34,6 +34,12 @@ func (f *flag[T]) Set(s string) error {
 // String implements kingpin.Value.
 func (f *flag[T]) String() string { return f.text }
 
+// IsBoolFlag tells kingpin whether the flag needs no value: --name, --no-name.
+func (f *flag[T]) IsBoolFlag() bool {
+	_, is := any(f.to).(*bool)
+	return is
+}
+
 // setFlag adds a flag; def is its default, or "".
 func setFlag[T any](cmd *kingpin.CmdClause, to *T, name, def, help string, parse func(string) (T, error)) *kingpin.FlagClause {
 	clause := cmd.Flag(name, help)
@@ -44,22 +50,11 @@ func setFlag[T any](cmd *kingpin.CmdClause, to *T, name, def, help string, parse
 	return clause
 }
 
-// setSwitch adds a flag without a value: --name, --no-name.
-func setSwitch(cmd *kingpin.CmdClause, to *bool, name, help string) *kingpin.FlagClause {
-	clause := cmd.Flag(name, help)
-	clause.SetValue(&switchFlag{flag[bool]{name: name, parse: truth, to: to}})
-	return clause
-}
-
-type switchFlag struct{ flag[bool] }
-
-// IsBoolFlag tells kingpin that the flag needs no value.
-func (*switchFlag) IsBoolFlag() bool { return true }
-
 // textFlag is a flag that is parsed later, so that all errors can be reported together.
 type textFlag struct {
-	text  string
-	given bool // on the command line, not by a variable or a default
+	text     string
+	isSwitch bool
+	given    bool // on the command line, not by a variable or a default
 }
 
 // Set implements kingpin.Value.
@@ -70,6 +65,9 @@ func (f *textFlag) Set(s string) error {
 
 // String implements kingpin.Value.
 func (f *textFlag) String() string { return f.text }
+
+// IsBoolFlag tells kingpin whether the flag needs no value.
+func (f *textFlag) IsBoolFlag() bool { return f.isSwitch }
 
 // duration returns a parser for durations that are not shorter than least.
 func duration(least time.Duration) func(string) (time.Duration, error) {

@@ -57,7 +57,7 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 	for _, c := range collector.Infos() {
 		if name := "collector." + c.Name; cmd.GetFlag(name) == nil {
 			f.collectors[c.Name] = new(bool)
-			setSwitch(cmd, f.collectors[c.Name], name, "Collector: "+c.Help).Default(strconv.FormatBool(c.Default))
+			setFlag(cmd, f.collectors[c.Name], name, strconv.FormatBool(c.Default), "Collector: "+c.Help, truth)
 		}
 	}
 	return f

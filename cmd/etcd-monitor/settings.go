@@ -26,9 +26,6 @@ type keyFlag struct {
 	textFlag
 }
 
-// IsBoolFlag tells kingpin whether the flag needs a value.
-func (f *keyFlag) IsBoolFlag() bool { return f.Switch }
-
 // addSettings adds --config.file and the flags of all configuration keys to a command or, if
 // sections are given, only the flags of the keys in these sections.
 func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
@@ -40,7 +37,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 		if len(sections) > 0 && !slices.ContainsFunc(sections, within) {
 			continue
 		}
-		f := &keyFlag{Flag: k}
+		f := &keyFlag{k, textFlag{isSwitch: k.Switch}}
 		clause := cmd.Flag(k.Name, k.Help).IsSetByUser(&f.given)
 		if k.Default != "" {
 			clause.Default(k.Default)
