@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +35,6 @@ type benchmarkFlags struct {
 	quiet     bool
 	push      pushFlags
 	find      findFlags
-	instead   bool // run the benchmark instead of serving
 }
 
 // addBenchmark adds the command benchmark, with a subcommand for each type of load and one
@@ -75,28 +75,16 @@ func addBenchmark(app *kingpin.Application) []verb {
 }
 
 // config combines the flags with the configuration.
-func (f *benchmarkFlags) config(ctx context.Context, kind string) (benchmark.Config, config.Benchmark, error) {
-	var c benchmark.Config
-	file, _, err := f.settings.load(ctx)
-	if err != nil {
-		return c, config.Benchmark{}, blame(err)
+func (f *benchmarkFlags) config(file *config.File, kind string) (c benchmark.Config, err error) {
+	c = benchmark.FromConfig(file.Benchmark())
+	c.Engine, c.Type = f.engine, cmp.Or(kind, c.Type)
+	if c.Cluster, err = pick(file.Clusters(), f.cluster); err != nil {
+		return c, err
 	}
-	b := file.Benchmark()
-	c = benchmark.FromConfig(b)
-	c.Engine = f.engine
-	if kind != "" {
-		c.Type = kind
+	if err := applyOverrides(f.overrides, &c); err != nil {
+		return c, err
 	}
-	if c.Cluster, err = pick(file.Clusters(), f.cluster); err == nil {
-		err = applyOverrides(f.overrides, &c)
-	}
-	if err == nil {
-		err = c.Validate()
-	}
-	if err != nil {
-		return c, b, usageError{err}
-	}
-	return c, b, nil
+	return c, c.Validate()
 }
 
 // pick returns the cluster with that name or, without a name, the only cluster.
@@ -118,11 +106,15 @@ func pick(clusters []config.Cluster, name string) (config.Cluster, error) {
 }
 
 func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io.Writer) error {
-	c, b, err := f.config(ctx, kind)
+	file, _, err := f.settings.load(ctx)
 	if err != nil {
-		return err
+		return blame(err)
 	}
-	gateway := f.push.gateway(b.Pushgateway)
+	c, err := f.config(file, kind)
+	if err != nil {
+		return usageError{err}
+	}
+	gateway := f.push.gateway(file.Benchmark().Pushgateway)
 	if err := f.push.check(gateway); err != nil {
 		return usageError{err}
 	}

@@ -36,15 +36,14 @@ type serveFlags struct {
 	web        *web.FlagConfig
 	listen     bool             // --web.listen-address is given, perhaps with its default value
 	collectors map[string]*bool // collectors without a configuration key
-	benchmark  *benchmarkFlags  // instead of serving, with --run-benchmark
+	benchmark  bool             // run the configured benchmark instead of serving
 }
 
 // addServe adds the default command.
 func addServe(a *kingpin.Application) verb {
 	cmd := a.Command("serve", "Monitor clusters, and serve metrics, the status page and the API (the default).").Default()
 	f := newServeFlags(cmd)
-	f.benchmark = &benchmarkFlags{settings: f.settings, format: "text"}
-	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the command benchmark.").NoEnvar().BoolVar(&f.benchmark.instead)
+	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the command benchmark.").NoEnvar().BoolVar(&f.benchmark)
 	return verb{cmd.FullCommand(), f.run}
 }
 
@@ -64,8 +63,8 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 }
 
 func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
-	if f.benchmark.instead {
-		return f.benchmark.run(ctx, "", stdout, stderr)
+	if f.benchmark {
+		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
 	// Do this early: an unhandled SIGHUP would terminate the process.
 	hangups := make(chan os.Signal, 1)
