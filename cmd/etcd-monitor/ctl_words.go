@@ -9,8 +9,7 @@ import (
 
 // splitter splits a command into words.
 type splitter struct {
-	text  string
-	at    int // of the next byte
+	rest  string // of the text
 	words []string
 	word  strings.Builder
 	begun bool // inside a word, possibly an empty one: ''
@@ -22,39 +21,50 @@ type splitter struct {
 // their bytes, which need not be UTF-8. With an error, the length is that of the text before
 // the mistake.
 func splitWords(text string) (words []string, length int, err error) {
-	s := splitter{text: text}
-	for s.at < len(text) {
-		start := s.at
-		c := text[s.at]
-		s.at++
+	s := splitter{rest: text}
+	for s.rest != "" && !s.skip("\n", "\r\n") {
+		start := len(text) - len(s.rest)
 		switch {
-		case c == '\n':
+		case s.skip(" ", "\t"):
 			s.end()
-			return s.words, s.at, nil
-		case c == ' ' || c == '\t' || c == '\r' && strings.HasPrefix(text[s.at:], "\n"):
-			s.end()
-		case c == '#' && !s.begun:
-			s.at += len(text[s.at:])
-			if i := strings.IndexByte(text[start:], '\n'); i >= 0 {
-				s.at = start + i
-			}
-		case c == '\\':
-			err = s.escaped()
-		case c == '\'' || c == '"':
-			err = s.quoted(c)
-		case c == '$' && strings.HasPrefix(text[s.at:], "'"):
-			s.at++
+		case !s.begun && s.skip("#"):
+			comment, _, _ := strings.Cut(s.rest, "\n")
+			s.skip(comment)
+		case s.rest == `\`:
+			err = errors.New("nothing follows the last backslash")
+		case s.skip("\\\n", "\\\r\n"): // the line continues
+		case s.skip("'"):
+			err = s.quoted("'")
+		case s.skip(`"`):
+			err = s.quoted(`"`)
+		case s.skip("$'"):
 			err = s.ansi()
 		default:
-			s.begun = true
-			s.word.WriteByte(c)
+			s.skip(`\`) // it quotes the next byte
+			s.take()
 		}
 		if err != nil {
 			return nil, start, err
 		}
 	}
 	s.end()
-	return s.words, s.at, nil
+	return s.words, len(text) - len(s.rest), nil
+}
+
+// skip reports whether the rest begins with one of the prefixes, and removes that.
+func (s *splitter) skip(prefixes ...string) (found bool) {
+	for _, p := range prefixes {
+		if s.rest, found = strings.CutPrefix(s.rest, p); found {
+			break
+		}
+	}
+	return found
+}
+
+// take adds the next byte to the word.
+func (s *splitter) take() {
+	s.word.WriteByte(s.rest[0])
+	s.rest, s.begun = s.rest[1:], true
 }
 
 // end ends the current word, if there is one.
@@ -66,72 +76,52 @@ func (s *splitter) end() {
 	s.begun = false
 }
 
-// escaped handles what follows a backslash. A line break continues the line.
-func (s *splitter) escaped() error {
-	rest := s.text[s.at:]
-	switch {
-	case rest == "":
-		return errors.New("nothing follows the last backslash")
-	case strings.HasPrefix(rest, "\r\n"):
-		s.at += 2
-	case rest[0] == '\n':
-		s.at++
-	default:
-		s.begun = true
-		s.word.WriteByte(rest[0])
-		s.at++
-	}
-	return nil
-}
-
 // quoted handles '...' and "...", in which a backslash quotes only a few characters.
-func (s *splitter) quoted(quote byte) error {
+func (s *splitter) quoted(quote string) error {
 	s.begun = true
-	for ; s.at < len(s.text); s.at++ {
-		c := s.text[s.at]
-		if c == quote {
-			s.at++
+	for s.rest != "" {
+		switch {
+		case s.skip(quote):
 			return nil
-		}
-		if c == '\\' && quote == '"' && s.at+1 < len(s.text) && strings.IndexByte("\"\\$`\n", s.text[s.at+1]) >= 0 {
-			s.at++
-			if c = s.text[s.at]; c == '\n' {
-				continue
+		case quote == "'":
+			s.take()
+		case s.skip("\\\n"): // the line continues
+		default:
+			if len(s.rest) > 1 && strings.Contains("\"\\$`", s.rest[1:2]) {
+				s.skip(`\`)
 			}
+			s.take()
 		}
-		s.word.WriteByte(c)
 	}
-	return fmt.Errorf("the quote %c is not closed", quote)
+	return fmt.Errorf("the quote %s is not closed", quote)
 }
 
 // ansi handles $'...', in which \n is a line break. `printf %q` writes values like this.
 func (s *splitter) ansi() error {
 	s.begun = true
-	for rest := s.text[s.at:]; rest != ""; s.at = len(s.text) - len(rest) {
+	for s.rest != "" {
 		switch {
-		case rest[0] == '\'':
-			s.at++
+		case s.skip("'"):
 			return nil
-		case rest[0] != '\\':
-			s.word.WriteByte(rest[0])
-			rest = rest[1:]
-		case strings.HasPrefix(rest, `\"`), strings.HasPrefix(rest, `\?`):
-			s.word.WriteByte(rest[1])
-			rest = rest[2:]
-		case strings.HasPrefix(rest, `\E`), strings.HasPrefix(rest, `\e`):
+		case s.rest[0] != '\\':
+			s.take()
+		case s.skip(`\"`):
+			s.word.WriteByte('"')
+		case s.skip(`\?`):
+			s.word.WriteByte('?')
+		case s.skip(`\E`, `\e`):
 			s.word.WriteByte(0x1b)
-			rest = rest[2:]
 		default:
-			c, wide, tail, err := strconv.UnquoteChar(rest, '\'')
+			c, wide, tail, err := strconv.UnquoteChar(s.rest, '\'')
 			if err != nil {
-				return fmt.Errorf("%.4q is not an escape sequence", rest)
+				return fmt.Errorf("%.4q is not an escape sequence", s.rest)
 			}
 			if wide {
 				s.word.WriteRune(c)
 			} else {
 				s.word.WriteByte(byte(c))
 			}
-			rest = tail
+			s.rest = tail
 		}
 	}
 	return errors.New("the quote $' is not closed")
