@@ -242,12 +242,7 @@ func unknown(words []string) error {
 	for _, g := range guards() {
 		names = append(names, g.name)
 	}
-	var subcommands []string
-	for _, name := range names {
-		if sub, ok := strings.CutPrefix(name, group); ok && !slices.Contains(subcommands, sub) {
-			subcommands = append(subcommands, sub)
-		}
-	}
+	subcommands := following(group, names)
 	_, more := leading(words[1:])
 	if len(subcommands) == 0 || len(more) == 0 || more[0] == "help" || slices.Contains(names, fullName(group, more[0])) {
 		return nil
@@ -285,19 +280,21 @@ func guardOf(words []string) (*guarded, []string) {
 // abbreviation, so "defr" must run the guarded "defrag" too. For a subcommand, the
 // prefix is the first word and a space.
 func fullName(prefix, word string) string {
-	var found []string
-	for _, name := range etcdctlCommands() {
-		rest, ok := strings.CutPrefix(name, prefix)
-		rest, _, _ = strings.Cut(rest, " ")
-		if ok && rest == word {
-			return prefix + word
-		}
-		if ok && strings.HasPrefix(rest, word) && !slices.Contains(found, rest) {
-			found = append(found, rest)
-		}
-	}
+	found := slices.DeleteFunc(following(prefix, etcdctlCommands()), func(name string) bool { return !strings.HasPrefix(name, word) })
 	if len(found) == 1 {
 		return prefix + found[0]
 	}
 	return prefix + word
+}
+
+// following returns the words that follow a prefix in the names of commands, each once.
+func following(prefix string, names []string) []string {
+	var words []string
+	for _, name := range names {
+		rest, ok := strings.CutPrefix(name, prefix)
+		if word, _, _ := strings.Cut(rest, " "); ok && !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+	return words
 }
