@@ -148,15 +148,10 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	for _, f := range []struct {
-		flag string
-		to   *string
-	}{{t.cacert, &c.TLS.CAFile}, {t.cert, &c.TLS.CertFile}, {t.key, &c.TLS.KeyFile}} {
-		if f.flag != "" {
-			*f.to, c.TLS.Enabled = f.flag, true
-		}
-	}
-	c.TLS.Enabled = c.TLS.Enabled || t.skipVerify || !t.insecure
+	c.TLS.CAFile = cmp.Or(t.cacert, c.TLS.CAFile)
+	c.TLS.CertFile = cmp.Or(t.cert, c.TLS.CertFile)
+	c.TLS.KeyFile = cmp.Or(t.key, c.TLS.KeyFile)
+	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key) != "" || t.skipVerify || !t.insecure
 	c.TLS.InsecureSkipVerify = c.TLS.InsecureSkipVerify || t.skipVerify
 	if t.dialTimeout > 0 {
 		c.DialTimeout = t.dialTimeout
