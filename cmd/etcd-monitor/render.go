@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"io"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -17,13 +18,13 @@ func addRender(app *kingpin.Application) []verb {
 	}
 }
 
-// printed returns a function that prints its text, or returns its error.
-func printed(stdout io.Writer) func(text []byte, err error) error {
-	return func(text []byte, err error) error {
-		if err != nil {
-			return err
+// printing completes a command that prints a text.
+func printing(cmd *kingpin.CmdClause, text func() ([]byte, error)) verb {
+	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
+		b, err := text()
+		if err == nil {
+			_, err = stdout.Write(b)
 		}
-		_, err = stdout.Write(text)
 		return err
-	}
+	}}
 }

@@ -65,7 +65,8 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		fmt.Fprintf(stderr, "etcd-monitor: warning: Alertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n", o.ConsoleURL)
 	}
 	if r.out == "" {
-		return printed(stdout)(d.Config, nil)
+		_, err = stdout.Write(d.Config)
+		return err
 	}
 	return r.write(stdout, d, o.SecretsDir)
 }

@@ -34,7 +34,10 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 		if errors.Is(err, fs.ErrNotExist) {
 			return usageError{fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR for all", *name, names(all))}
 		}
-		return printed(stdout)(text, err)
+		if err == nil {
+			_, err = stdout.Write(text)
+		}
+		return err
 	}}
 }
 

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"slices"
@@ -17,70 +15,64 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-const whichRules = "Rule set: exporter uses the metrics of etcd-monitor, native uses only etcd's own metrics."
-
-// addDashboardURL adds the flag for links to dashboards.
-func addDashboardURL(cmd *kingpin.CmdClause) *string {
-	return cmd.Flag("dashboard-base-url", "Base URL of Grafana, for links to dashboards.").PlaceHolder("URL").NoEnvar().String()
+// addRuleSet adds the argument that selects a rule set, and the flag for its links to dashboards.
+func addRuleSet(cmd *kingpin.CmdClause) (name, grafana *string) {
+	grafana = cmd.Flag("dashboard-base-url", "Base URL of Grafana, for links to dashboards.").PlaceHolder("URL").NoEnvar().String()
+	name = cmd.Arg("NAME", "Rule set: exporter uses the metrics of etcd-monitor, native uses only etcd's own metrics.").Default(rules.Exporter).Enum(rules.Names...)
+	return name, grafana
 }
 
 func addRenderRules(render *kingpin.CmdClause, runbooks *string) verb {
 	cmd := render.Command("rules", "Print the alerting rules for Prometheus.")
-	grafana := addDashboardURL(cmd)
-	name := cmd.Arg("NAME", whichRules).Default(rules.Exporter).Enum(rules.Names...)
-	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
-		return printed(stdout)(rules.Rules(*name, rules.Links{Runbooks: *runbooks, Dashboards: *grafana}))
-	}}
+	name, grafana := addRuleSet(cmd)
+	return printing(cmd, func() ([]byte, error) {
+		return rules.Rules(*name, rules.Links{Runbooks: *runbooks, Dashboards: *grafana})
+	})
 }
 
 func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) verb {
 	cmd := render.Command("prometheusrule", "Print the alerting rules as a PrometheusRule object for the Prometheus Operator.")
-	grafana := addDashboardURL(cmd)
+	name, grafana := addRuleSet(cmd)
 	m := rules.Manifest{Labels: map[string]string{}}
 	cmd.Flag("name", "Name of the object.").NoEnvar().StringVar(&m.Name)
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
 	cmd.Flag("label", "Label of the object, such as release=kube-prometheus, which Prometheus uses to select rules. Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
-	name := cmd.Arg("NAME", whichRules).Default(rules.Exporter).Enum(rules.Names...)
-	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
-		return printed(stdout)(rules.PrometheusRule(*name, rules.Links{Runbooks: *runbooks, Dashboards: *grafana}, m))
-	}}
+	return printing(cmd, func() ([]byte, error) {
+		return rules.PrometheusRule(*name, rules.Links{Runbooks: *runbooks, Dashboards: *grafana}, m)
+	})
 }
 
 func addRenderTemplates(render *kingpin.CmdClause) verb {
 	cmd := render.Command("templates", "Print the notification templates for Alertmanager.")
-	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
+	return printing(cmd, func() (text []byte, err error) {
 		all, err := rules.Templates()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, name := range slices.Sorted(maps.Keys(all)) {
-			if err := printed(stdout)(all[name], nil); err != nil {
-				return err
-			}
+			text = append(text, all[name]...)
 		}
-		return nil
-	}}
+		return text, nil
+	})
 }
 
 func addRenderRunbook(render *kingpin.CmdClause) verb {
 	cmd := render.Command("runbook", "Print the runbook of an alert. Without a name, list all runbooks.")
 	name := cmd.Arg("ALERT", "Name of the alert, such as EtcdQuorumLost, or README for what the commands of all runbooks need.").String()
-	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
-		if *name == "" {
-			_, err := fmt.Fprintln(stdout, strings.Join(docs.Runbooks(), "\n"))
-			return err
-		}
-		if *name == "README" { // as runbooks call it
-			_, err := stdout.Write(docs.RunbookCommands())
-			return err
+	return printing(cmd, func() ([]byte, error) {
+		switch *name {
+		case "":
+			return []byte(strings.Join(docs.Runbooks(), "\n") + "\n"), nil
+		case "README": // as runbooks call it
+			return docs.RunbookCommands(), nil
 		}
 		page, err := docs.Runbook(*name)
-		if errors.Is(err, fs.ErrNotExist) {
-			if best := config.Nearest(*name, docs.Runbooks()); best != "" {
-				return usageError{fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best)}
-			}
-			return usageError{fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name)}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return page, err
 		}
-		return printed(stdout)(page, err)
-	}}
+		if best := config.Nearest(*name, docs.Runbooks()); best != "" {
+			return nil, usageError{fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best)}
+		}
+		return nil, usageError{fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name)}
+	})
 }

@@ -2,9 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
-	"fmt"
-	"io"
 	"regexp"
 	"runtime/debug"
 	"strings"
@@ -17,10 +14,7 @@ import (
 // addVersion adds the command that prints the version.
 func addVersion(app *kingpin.Application) verb {
 	cmd := app.Command("version", "Print the version.")
-	return verb{cmd.FullCommand(), func(_ context.Context, stdout, _ io.Writer) error {
-		_, err := fmt.Fprintln(stdout, version.Print("etcd-monitor"))
-		return err
-	}}
+	return printing(cmd, func() ([]byte, error) { return []byte(version.Print("etcd-monitor") + "\n"), nil })
 }
 
 // untagged matches the version of a module at a commit without a tag, which ends with the
