@@ -177,38 +177,29 @@ func printRecord(w io.Writer, form, file string, r backup.Record) error {
 const snapshotCheckHelp = "Verify an existing backup, whatever tool created it. " +
 	"This checks its hash and restores it to a temporary directory. The result is recorded in FILE.json, where serve finds it."
 
-type snapshotCheck struct {
-	*backupFlags
-	files    []string
-	noRecord bool
-}
-
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) action {
-	s := &snapshotCheck{}
-	cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().StringsVar(&s.files)
-	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
-	cmd.Flag("no-record", "Do not write a record of the result.").BoolVar(&s.noRecord)
-	return s.run
-}
-
-func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error {
-	var errs []error
-	for _, file := range s.files {
-		if ctx.Err() != nil {
-			return errors.Join(append(errs, interrupted(ctx, errors.New("interrupted")))...)
+	files := cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().Strings()
+	b := addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
+	noRecord := cmd.Flag("no-record", "Do not write a record of the result.").Bool()
+	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		var errs []error
+		for _, file := range *files {
+			if ctx.Err() != nil {
+				return errors.Join(append(errs, interrupted(ctx, errors.New("interrupted")))...)
+			}
+			errs = append(errs, b.check(ctx, file, !*noRecord, stdout, stderr))
 		}
-		errs = append(errs, s.check(ctx, file, stdout, stderr))
+		return errors.Join(errs...)
 	}
-	return errors.Join(errs...)
 }
 
-func (s *snapshotCheck) check(ctx context.Context, file string, stdout, stderr io.Writer) error {
-	at, name, err := s.target.placeOf(ctx, file)
+func (b *backupFlags) check(ctx context.Context, file string, record bool, stdout, stderr io.Writer) error {
+	at, name, err := b.target.placeOf(ctx, file)
 	if err != nil {
 		return err
 	}
-	r, failure := s.test(ctx, file)
-	if !s.noRecord && r.Size > 0 {
+	r, failure := b.test(ctx, file)
+	if record && r.Size > 0 {
 		if err := backup.WriteRecord(ctx, at, name, r); err != nil {
 			fmt.Fprintf(stderr, "etcd-monitor: cannot record the result, so serve does not show it: %v\n", err)
 		}
@@ -219,7 +210,7 @@ func (s *snapshotCheck) check(ctx context.Context, file string, stdout, stderr i
 	if r.Copied {
 		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabase(file))
 	}
-	if s.target.output == "json" {
+	if b.target.output == "json" {
 		return printRecord(stdout, "json", file, r)
 	}
 	_, err = fmt.Fprintf(stdout, "%s can be restored: %d keys, revision %d, %d bytes, taken %s\n", file, r.Keys, r.Revision, r.Size, r.TakenAt.Format(time.RFC3339))
@@ -227,13 +218,13 @@ func (s *snapshotCheck) check(ctx context.Context, file string, stdout, stderr i
 }
 
 // test restores a backup, and returns its updated record.
-func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, error) {
-	local, done, err := s.borrow(ctx, file)
+func (b *backupFlags) test(ctx context.Context, file string) (backup.Record, error) {
+	local, done, err := b.borrow(ctx, file)
 	if err != nil {
 		return backup.Record{}, err
 	}
 	defer done()
-	r, err := snapshot.Check(ctx, local, cmp.Or(s.work, filepath.Dir(local)), s.minFree)
+	r, err := snapshot.Check(ctx, local, cmp.Or(b.work, filepath.Dir(local)), b.minFree)
 	if err != nil && local != file { // it names a temporary file, or none
 		err = fmt.Errorf("%s: %w", file, err)
 	}

@@ -15,33 +15,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
-// token creates a static token.
-type token struct {
-	name, file string
-	groups     []string
-}
-
 func addToken(app *kingpin.Application) verb {
 	cmd := app.Command("token", "Create a token for a program, such as Prometheus, and print it. It is shown only once: the tokens file (api.auth.tokens_file) keeps a hash of it.")
-	t := &token{}
-	cmd.Arg("NAME", "Name of the program. Bindings in api.auth.bindings call it token:NAME.").Required().StringVar(&t.name)
-	cmd.Flag("group", "Put the token into a group, which bindings call token:GROUP. Can be repeated.").NoEnvar().StringsVar(&t.groups)
-	cmd.Flag("file", "Tokens file to add the hash to; created if it does not exist. Without this flag, the line to add is printed to standard error.").NoEnvar().PlaceHolder("FILE").StringVar(&t.file)
-	return verb{cmd.FullCommand(), t.run}
-}
-
-func (t *token) run(_ context.Context, stdout, stderr io.Writer) error {
-	secret, line, err := config.NewToken(t.name, t.groups)
-	if err != nil {
-		return usageError{errors.New("a name cannot be empty, contain spaces or begin with #, and a group cannot contain spaces or commas")}
-	}
-	if t.file == "" {
-		fmt.Fprintf(stderr, "# Add this line to the tokens file (api.auth.tokens_file):\n%s\n", line)
-	} else if err := addLine(t.file, line); err != nil {
+	name := cmd.Arg("NAME", "Name of the program. Bindings in api.auth.bindings call it token:NAME.").Required().String()
+	groups := cmd.Flag("group", "Put the token into a group, which bindings call token:GROUP. Can be repeated.").NoEnvar().Strings()
+	file := cmd.Flag("file", "Tokens file to add the hash to; created if it does not exist. Without this flag, the line to add is printed to standard error.").NoEnvar().PlaceHolder("FILE").String()
+	return verb{cmd.FullCommand(), func(_ context.Context, stdout, stderr io.Writer) error {
+		secret, line, err := config.NewToken(*name, *groups)
+		if err != nil {
+			return usageError{errors.New("a name cannot be empty, contain spaces or begin with #, and a group cannot contain spaces or commas")}
+		}
+		if *file == "" {
+			fmt.Fprintf(stderr, "# Add this line to the tokens file (api.auth.tokens_file):\n%s\n", line)
+		} else if err := addLine(*file, line); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintln(stdout, secret.Reveal())
 		return err
-	}
-	_, err = fmt.Fprintln(stdout, secret.Reveal())
-	return err
+	}}
 }
 
 // addLine appends a token to a file, which is created if it does not exist. Concurrent readers
