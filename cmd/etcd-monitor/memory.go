@@ -34,7 +34,7 @@ func returnMemory(ctx context.Context) {
 // periodic work has run once, and then every minute. A TLS handshake alone leaves 2 MiB behind.
 func returnCode(ctx context.Context, log *slog.Logger) {
 	for pause := 15 * time.Second; etcd.Sleep(ctx, pause); pause = time.Minute {
-		if _, err := releaseStartupMemory(); err != nil {
+		if err := releaseStartupMemory(); err != nil {
 			log.Debug("cannot release startup memory", "err", err)
 			return
 		}

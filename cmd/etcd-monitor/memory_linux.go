@@ -10,18 +10,18 @@ import (
 
 // releaseStartupMemory releases the memory pages of the executable, most of
 // which only the startup or other commands need. The kernel reads the others
-// from the file again. It returns the size of the released mappings in bytes.
-func releaseStartupMemory() (uint64, error) {
+// from the file again.
+func releaseStartupMemory() error {
 	self, err := os.Readlink("/proc/self/exe")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	f, err := os.Open("/proc/self/smaps")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { _ = f.Close() }()
-	var begin, end, all uint64
+	var begin, end uint64
 	lines := bufio.NewScanner(f)
 	for lines.Scan() {
 		line := lines.Text()
@@ -30,7 +30,7 @@ func releaseStartupMemory() (uint64, error) {
 			begin, end = 0, 0
 			if strings.HasSuffix(line, " "+self) && !strings.Contains(fields[1], "w") {
 				if _, err := fmt.Sscanf(fields[0], "%x-%x", &begin, &end); err != nil {
-					return all, err
+					return err
 				}
 			}
 			continue
@@ -41,9 +41,8 @@ func releaseStartupMemory() (uint64, error) {
 			continue
 		}
 		if _, _, errno := syscall.Syscall(syscall.SYS_MADVISE, uintptr(begin), uintptr(end-begin), syscall.MADV_DONTNEED); errno != 0 {
-			return all, errno
+			return errno
 		}
-		all += end - begin
 	}
-	return all, lines.Err()
+	return lines.Err()
 }

@@ -3,4 +3,4 @@
 package main
 
 // releaseStartupMemory does nothing on this system.
-func releaseStartupMemory() (uint64, error) { return 0, nil }
+func releaseStartupMemory() error { return nil }
