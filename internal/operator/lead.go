@@ -22,10 +22,7 @@ const renewal = 10 * time.Second
 // lead reports the status of all objects whenever we hold the lease, until ctx ends.
 func (o *operator) lead(ctx context.Context) {
 	for reported := ""; ctx.Err() == nil; {
-		select { // also at first: the exporter is starting
-		case <-ctx.Done():
-		case <-time.After(retry):
-		}
+		pause(ctx, retry, nil) // also at first: the exporter is starting
 		var version any
 		err := o.exporter.get(ctx, "/api/v1/version", &version) // without it, another instance knows more
 		if err == nil {

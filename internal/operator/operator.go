@@ -85,6 +85,15 @@ func wake(c chan<- struct{}) {
 	}
 }
 
+// pause waits for that long, unless it is woken or ctx ends.
+func pause(ctx context.Context, d time.Duration, woken <-chan struct{}) {
+	select {
+	case <-ctx.Done():
+	case <-woken:
+	case <-time.After(d):
+	}
+}
+
 // configure writes the configuration whenever something has changed, until ctx ends.
 func (o *operator) configure(ctx context.Context) {
 	for reported := ""; ctx.Err() == nil; {
@@ -96,11 +105,7 @@ func (o *operator) configure(ctx context.Context) {
 			}
 		}
 		reported = text
-		select {
-		case <-ctx.Done():
-		case <-o.changed:
-		case <-time.After(next):
-		}
+		pause(ctx, next, o.changed)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"strings"
 	"sync"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -47,11 +46,7 @@ func (r *reporter) report(ctx context.Context) {
 		if len(r.late) > 0 {
 			next = retry
 		}
-		select {
-		case <-ctx.Done():
-		case <-r.written:
-		case <-time.After(next):
-		}
+		pause(ctx, next, r.written)
 	}
 }
 
