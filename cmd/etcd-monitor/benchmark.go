@@ -24,7 +24,6 @@ const (
 	exitTerminated  = 143 // by SIGTERM
 )
 
-// benchmarkFlags are the flags of benchmark.
 type benchmarkFlags struct {
 	settings  *settings
 	overrides []*override

@@ -164,7 +164,6 @@ func (p *progress) clear() {
 	}
 }
 
-// addCompare adds the command that compares two results.
 func addCompare(benchmarkCmd *kingpin.CmdClause) verb {
 	cmd := benchmarkCmd.Command("compare", "Compare two results that were measured with the same settings. The exit code is 3 if the second is worse.")
 	var before, after string

@@ -17,7 +17,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store/sql"
 )
 
-// addCheck adds the commands that check files.
 func addCheck(app *kingpin.Application) []verb {
 	check := app.Command("check", "Validate configuration files. All problems are listed, and the exit code is 1 if there are any.")
 	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check)}

@@ -16,13 +16,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// addCheckRules adds the command that checks rule files.
 func addCheckRules(check *kingpin.CmdClause) verb {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, unknown severities, missing annotations and invalid templates. Use promtool check rules as well, to check the expressions.")
 	return checkFiles(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
 }
 
-// addCheckAlertmanager adds the command that checks Alertmanager configurations.
 func addCheckAlertmanager(check *kingpin.CmdClause) verb {
 	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host.")
 	return checkFiles(cmd, func(file string, stdout io.Writer) error {

@@ -51,7 +51,6 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) action {
 	}
 }
 
-// addOutage adds the flag that accepts an outage.
 func addOutage(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("allow-outage", "Accept an outage for all clients. It cannot be avoided in clusters with one or two voting members.").BoolVar(to)
 }

@@ -168,7 +168,6 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 	return err
 }
 
-// shownPrefixes is the number of prefixes that are printed.
 const shownPrefixes = 10
 
 func printPrefixes(w io.Writer, list []ops.Prefix) {

@@ -29,7 +29,6 @@ type testRemedies struct {
 	from, to time.Time
 }
 
-// addRemedies adds the commands about remediation policies.
 func addRemedies(a *kingpin.Application) []verb {
 	remedies := a.Command("remedies", "Remediation policies.")
 	return []verb{addRemediesTest(remedies), addRemediesReset(remedies)}

@@ -29,7 +29,6 @@ import (
 
 const defaultListen = ":8080"
 
-// serveFlags are the flags of serve.
 type serveFlags struct {
 	settings   *settings
 	poll       time.Duration // 0 for never
@@ -39,7 +38,6 @@ type serveFlags struct {
 	benchmark  bool             // run the configured benchmark instead of serving
 }
 
-// addServe adds the default command.
 func addServe(a *kingpin.Application) verb {
 	cmd := a.Command("serve", "Monitor clusters, and serve metrics, the status page and the API (the default).").Default()
 	f := newServeFlags(cmd)
@@ -154,7 +152,6 @@ func runReloading(ctx context.Context, a *app.App, log *slog.Logger, hangups <-c
 	return a.Run(ctx)
 }
 
-// load reads the configuration.
 func (f *serveFlags) load(ctx context.Context) (app.Configuration, error) {
 	file, warnings, err := f.settings.load(ctx)
 	if err != nil {

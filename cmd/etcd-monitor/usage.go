@@ -59,7 +59,6 @@ Shell completion (put the line into ~/.bashrc or ~/.zshrc):
 {{end -}}
 `
 
-// usageFuncs are the functions of usageTemplate.
 var usageFuncs = template.FuncMap{
 	"Groups":  groupFlags,
 	"Example": func(command string) string { return examples[command] },

@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/common/version"
 )
 
-// addVersion adds the command that prints the version.
 func addVersion(app *kingpin.Application) verb {
 	cmd := app.Command("version", "Print the version.")
 	return printing(cmd, func() ([]byte, error) { return []byte(version.Print("etcd-monitor") + "\n"), nil })

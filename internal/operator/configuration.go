@@ -58,7 +58,6 @@ func endpoints(c *v1alpha1.EtcdCluster) []string {
 	return list
 }
 
-// errNoCredentials: the Secret has none of the keys that we know.
 var errNoCredentials = errors.New("the Secret has neither ca.crt nor tls.crt nor username")
 
 // entry returns the element for a cluster in the list `clusters` of the configuration. It

@@ -274,7 +274,6 @@ func ofMember(r *diagnose.Report, m *diagnose.Member, width int) []Line {
 	return lines
 }
 
-// wrap breaks text into lines.
 func wrap(text string, width int) []Line {
 	var lines []Line
 	line := ""
