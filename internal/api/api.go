@@ -60,7 +60,7 @@ type Options struct {
 	Alertmanager page.Alertmanager // nil for none
 	Benchmarks   Benchmarks
 	Operations   Operations
-	Remedies     Remedies      // nil for none
+	Remedies     Remedies
 	Archive      store.Archive // history that is no longer in memory; nil for none
 
 	Access  func() config.Access // the current permissions

@@ -24,6 +24,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -119,6 +120,7 @@ func options(t testing.TB, s Fleet) Options {
 		Fleet: s, Exporter: exporter, Logger: slog.New(slog.DiscardHandler),
 		ScrapeCap: func() time.Duration { return time.Second }, Reload: func() error { return nil },
 		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), May: MayNotify, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
+		Benchmarks: &runs{}, Operations: ops.NewJobs(slog.New(slog.DiscardHandler)), Remedies: noPolicies{},
 		Auditor: NewAuditor(nil, nil), Access: func() config.Access {
 			return config.Access{Reading: config.Everybody, Bindings: []config.Binding{{Role: config.Operator, Users: []string{"token:operator"}}}}
 		},

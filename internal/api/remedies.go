@@ -42,7 +42,7 @@ type figureLine struct {
 // remedies lists what the remediation policies would do to a cluster now.
 func (a *api) remedies(_ *question, view *fleet.View) (any, error) {
 	lines := []remedyLine{}
-	for _, p := range a.proposals(view.Verdict.Cluster) {
+	for _, p := range a.Remedies.Proposals(view.Verdict.Cluster) {
 		line := remedyLine{
 			Policy: p.Policy.Name, Trigger: p.Policy.Trigger, Action: p.Policy.Action, Mode: p.Policy.Mode,
 			Since: p.Since.UTC(), Figures: []figureLine{}, Plan: p.Plan, Command: p.Command, Held: orNone(p.Held), Failure: p.Failure,
@@ -59,13 +59,6 @@ func (a *api) remedies(_ *question, view *fleet.View) (any, error) {
 	}{view.Verdict.Cluster, lines, len(lines)}, nil
 }
 
-func (a *api) proposals(cluster string) []remedy.Proposal {
-	if a.Remedies == nil {
-		return nil
-	}
-	return a.Remedies.Proposals(cluster)
-}
-
 // approveRemedy carries out what a policy proposes, if the policy may act at all.
 func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	q := a.question(r)
@@ -75,9 +68,6 @@ func (a *api) approveRemedy(w http.ResponseWriter, r *http.Request) error {
 	}
 	if _, err := a.operated(r, name, false); err != nil {
 		return err
-	}
-	if a.Remedies == nil {
-		return refuse(http.StatusConflict, "remedy_refused", "%s", remedy.ErrNotProposed)
 	}
 	job, err := a.Remedies.Approve(r.Context(), name, r.PathValue("policy"), callerName(r))
 	if err != nil {

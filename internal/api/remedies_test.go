@@ -14,6 +14,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/remedy"
 )
 
+// noPolicies never proposes anything.
+type noPolicies struct{}
+
+func (noPolicies) Proposals(string) []remedy.Proposal { return nil }
+
+func (noPolicies) Approve(context.Context, string, string, string) (ops.Job, error) {
+	return ops.Job{}, remedy.ErrNotProposed
+}
+
 // proposing has one proposal for the cluster lab, which can be approved.
 type proposing struct{ approved string }
 

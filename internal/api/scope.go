@@ -77,14 +77,9 @@ func (a *api) only(visible some) *api {
 	o := a.Options
 	o.Fleet = someFleet{a.Fleet, visible}
 	o.Events, o.Alerts = someEvents{a.Events, visible}, someAlerts{a.Alerts, visible}
+	o.Benchmarks, o.Operations = someBenchmarks{a.Benchmarks, visible}, someOperations{a.Operations, visible}
 	if a.Alertmanager != nil {
 		o.Alertmanager = someOfAlertmanager{a.Alertmanager, visible}
-	}
-	if a.Benchmarks != nil {
-		o.Benchmarks = someBenchmarks{a.Benchmarks, visible}
-	}
-	if a.Operations != nil {
-		o.Operations = someOperations{a.Operations, visible}
 	}
 	if a.Archive != nil {
 		o.Archive = someArchive{a.Archive, visible}

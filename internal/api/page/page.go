@@ -283,13 +283,9 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clu
 	model.Alerts = p.alerts.of(name, now)
 	may := p.MayChange(r, name)
 	model.Benchmarks = benchmarksOf(p.Benchmarks(name), may, now)
-	if p.Remedies != nil {
-		model.Remedies, model.Approves = remediesOf(p.Remedies(name), now), may
-	}
-	if p.Operations != nil {
-		model.Operations = operationsOf(p.Operations(name), may, now)
-		model.Operations.Outage = view.Verdict.Voters.OK && view.Verdict.Voters.V <= 2
-	}
+	model.Remedies, model.Approves = remediesOf(p.Remedies(name), now), may
+	model.Operations = operationsOf(p.Operations(name), may, now)
+	model.Operations.Outage = view.Verdict.Voters.OK && view.Verdict.Voters.V <= 2
 	return model
 }
 
