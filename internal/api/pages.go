@@ -23,9 +23,9 @@ func (a *api) pages() (table []route) {
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).all },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
 	}
-	for _, r := range page.Routes(o) {
-		add(r.Pattern, toRead, r.Handler)
-	}
+	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {
+		add("GET "+path, toRead, httpserver.Handler(a.Logger, serve))
+	})
 	if a.Dashboards {
 		add("GET /dashboards/{file}", toRead, http.HandlerFunc(a.dashboard))
 	}

@@ -109,19 +109,10 @@ var templates = sync.OnceValue(func() *template.Template {
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// Route is a page, or a file that pages load.
-type Route struct {
-	Pattern string // method and path, as in http.ServeMux
-	Handler http.Handler
-}
-
-// Routes returns the routes of all pages and their files.
-func Routes(o Options) []Route {
+// Routes calls get for each page and for the files that pages load. Paths are as in
+// http.ServeMux.
+func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
 	p := &pages{Options: o, live: newLive(o.Fleet), alerts: &alerts{received: o.Alerts, manager: o.Alertmanager}}
-	var routes []Route
-	get := func(pattern string, f func(http.ResponseWriter, *http.Request) error) {
-		routes = append(routes, Route{"GET " + pattern, httpserver.Handler(o.Logger, f)})
-	}
 	get("/{$}", p.fleetPage)
 	get("/clusters/{cluster}", p.clusterPage)
 	get("/clusters/{cluster}/history", p.history)
@@ -136,7 +127,6 @@ func Routes(o Options) []Route {
 	get("/live", p.fleetStream)
 	get("/clusters/{cluster}/live", p.clusterStream)
 	get("/clusters/{cluster}/members/{member}/live", p.memberStream)
-	return routes
 }
 
 // frame is a whole page, around the part that is updated.
