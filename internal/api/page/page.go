@@ -131,20 +131,18 @@ func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *ht
 
 // frame is a whole page, around the part that is updated.
 type frame struct {
-	Root       string // relative path from this page to the root, which may have a prefix
-	Part       string // name of the template for the part that is updated
-	Title      string
-	Stream     string    // path below Root, with its query; "" for a static page
-	Seen       time.Time // start of the oldest observation that it shows; zero for none
-	Version    string
-	Metrics    bool
-	Dashboards bool
-	Login      bool
-	User       string // the logged-in user; "" if unknown
-	Several    bool   // there is more than one cluster
-	State      cluster.HealthState
-	Model      any
-	Body       template.HTML // the rendered Part
+	Root    string // relative path from this page to the root, which may have a prefix
+	Part    string // name of the template for the part that is updated
+	Title   string
+	Stream  string    // path below Root, with its query; "" for a static page
+	Seen    time.Time // start of the oldest observation that it shows; zero for none
+	Site    *Options
+	Metrics bool
+	User    string // the logged-in user; "" if unknown
+	Several bool   // there is more than one cluster
+	State   cluster.HealthState
+	Model   any
+	Body    template.HTML // the rendered Part
 }
 
 // show sends a whole page.
@@ -152,13 +150,12 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, f frame) error {
 	if f.Seen.IsZero() {
 		f.Seen = time.Now()
 	}
-	f.Version, f.Metrics, f.Dashboards = p.Version, p.Metrics(r), p.Dashboards
-	f.Login = p.Login
+	f.Site, f.Metrics = &p.Options, p.Metrics(r)
 	if caller := httpserver.CallerOf(r.Context()); caller.Known {
 		f.User = caller.Name
 	}
 	f.Several = len(p.Fleet.Names()) > 1
-	body, err := draw(f.Part, f.Root, f.Model)
+	body, err := render(f.Part, f)
 	if err != nil {
 		return err
 	}
@@ -173,20 +170,15 @@ func (p *pages) show(w http.ResponseWriter, r *http.Request, f frame) error {
 	return httpserver.Send(w, r, whole)
 }
 
-// part is the input of a part's template.
-type part struct {
-	Root  string
-	Model any
-}
-
+// draw renders a part without its frame, for an update.
 func draw(name, root string, model any) ([]byte, error) {
-	return render(name, part{root, model})
+	return render(name, frame{Root: root, Model: model})
 }
 
 // render executes a template. No text in the result can reorder the text around it.
-func render(name string, data any) ([]byte, error) {
+func render(name string, f frame) ([]byte, error) {
 	var b strings.Builder
-	err := templates().ExecuteTemplate(&b, name, data)
+	err := templates().ExecuteTemplate(&b, name, f)
 	return []byte(textfile.Visible(b.String())), err
 }
 

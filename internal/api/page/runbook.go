@@ -62,13 +62,7 @@ func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return p.show(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: runbookPage{name, text}})
-}
-
-// runbookPage is one runbook: its name and its text.
-type runbookPage struct {
-	Name string
-	Text template.HTML
+	return p.show(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: text})
 }
 
 func (p *pages) runbooks(w http.ResponseWriter, r *http.Request) error {
