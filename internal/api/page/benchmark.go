@@ -3,17 +3,9 @@ package page
 import (
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
-
-// benchmarks is the table of a cluster's runs.
-type benchmarks struct {
-	Admin bool // the user may start and cancel them
-	Types []string
-	Runs  []benchmarkRow
-}
 
 type benchmarkRow struct {
 	jobs.Run
@@ -25,8 +17,7 @@ type benchmarkRow struct {
 // shownBenchmarks is how many runs the table has at most.
 const shownBenchmarks = 10
 
-func benchmarksOf(runs []jobs.Run, admin bool, now time.Time) benchmarks {
-	b := benchmarks{Admin: admin, Types: benchmark.Types()}
+func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 	seconds := func(v *float64) string {
 		if v == nil {
 			return unknown
@@ -51,7 +42,7 @@ func benchmarksOf(runs []jobs.Run, admin bool, now time.Time) benchmarks {
 		if run.Error != "" {
 			row.State, row.Errors = run.State+": "+run.Error, unknown
 		}
-		b.Runs = append(b.Runs, row)
+		rows = append(rows, row)
 	}
-	return b
+	return rows
 }

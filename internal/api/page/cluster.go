@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
@@ -18,30 +19,34 @@ import (
 // clusterPage is the content of a cluster's page, as text. html/template escapes
 // all of it: much of it is remote input.
 type clusterPage struct {
-	Name        string
-	Path        string // of its page, escaped, below clusters/
-	Labels      map[string]string
-	State       cluster.HealthState
-	Summary     string
-	Since       string // of the worst reason, or of the last event
-	NextFailure string
-	Likewise    string   // other members to which the summary applies
-	Runbook     string   // for the summary
-	Reasons     []reason // besides the summary
-	Facts       []fact
-	Topology    topology
-	Members     []memberRow
-	Failed      []failure
-	Clients     []clientRow
-	APIServers  string // which versions of clients they are
-	Versions    releases
-	Alerts      alertsPart
-	Remedies    []remedyRow
-	Approves    bool // the user may approve them
-	Benchmarks  benchmarks
-	Operations  operations
-	Events      []eventRow
-	Window      window // that the charts show
+	Name           string
+	Path           string // of its page, escaped, below clusters/
+	Labels         map[string]string
+	State          cluster.HealthState
+	Summary        string
+	Since          string // of the worst reason, or of the last event
+	NextFailure    string
+	Likewise       string   // other members to which the summary applies
+	Runbook        string   // for the summary
+	Reasons        []reason // besides the summary
+	Facts          []fact
+	Topology       topology
+	Members        []memberRow
+	Failed         []failure
+	Clients        []clientRow
+	APIServers     string             // which versions of clients they are
+	Findings       []diagnose.Finding // about the releases of etcd that run
+	Upgrades       []diagnose.Upgrade
+	ReleasesAsOf   string
+	Alerts         alertsPart
+	Remedies       []remedyRow
+	Benchmarks     []benchmarkRow
+	BenchmarkTypes []string
+	Operations     []operationRow
+	Outage         bool // a defragmentation makes all clients wait, which the user has to accept
+	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
+	Events         []eventRow
+	Window         window // that the charts show
 }
 
 // reason is a reason for the state, with the runbook that helps.
@@ -80,13 +85,6 @@ type memberRow struct {
 // clientRow is what the clients of one member request.
 type clientRow struct{ Member, Path, Versions, Methods, Watchers, Slow, Pending string }
 
-// releases is what is known about the releases of etcd that run.
-type releases struct {
-	Findings []diagnose.Finding
-	Upgrades []diagnose.Upgrade
-	AsOf     string
-}
-
 // failure is an endpoint to which a request failed.
 type failure struct{ Endpoint, Member, Reason, Text string }
 
@@ -95,6 +93,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	p := clusterPage{
 		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
 		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
+		ReleasesAsOf: cluster.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: v.Voters.OK && v.Voters.V <= 2,
 	}
 	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
 		p.Likewise, p.Runbook, p.Reasons = reasons[0].Likewise, reasons[0].Runbook, reasons[1:]
@@ -118,8 +117,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 			c.Member, url.PathEscape(c.Member), diagnose.Frequencies(c.Versions), diagnose.Frequencies(c.Methods), countOf(c.Watchers), countOf(c.SlowWatchers), countOf(c.PendingEvents),
 		})
 	}
-	p.Versions.AsOf = cluster.ReleasesAsOf
-	p.Versions.Findings, p.Versions.Upgrades = diagnose.Versions(view)
+	p.Findings, p.Upgrades = diagnose.Versions(view)
 	for _, f := range v.Failed {
 		p.Failed = append(p.Failed, failure{
 			cluster.SafeEndpoint(f.Endpoint), f.Member, cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason)), f.Failure.Text,

@@ -7,22 +7,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// operations lists the operations of a cluster.
-type operations struct {
-	Admin bool // the user may plan, start and cancel them
-	// Outage: a defragmentation makes all clients wait, which the user has to accept.
-	Outage bool
-	Kinds  []operationKind
-	List   []operationRow
-}
-
-// operationKind is an operation to choose: its name in the API, and on the page.
-type operationKind struct{ Value, Text string }
-
-var operationKinds = []operationKind{
-	{"defragment", "Defragment"}, {"compact", "Compact"}, {"repair_nospace", "Repair NOSPACE"},
-}
-
 type operationRow struct {
 	ops.Job
 
@@ -34,8 +18,7 @@ type operationRow struct {
 // shownOperations is how many operations are listed at most.
 const shownOperations = 5
 
-func operationsOf(list []ops.Job, admin bool, now time.Time) operations {
-	o := operations{Admin: admin, Kinds: operationKinds}
+func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {
 	for _, job := range list[:min(len(list), shownOperations)] {
 		row := operationRow{Job: job, Clock: clock(job.Created, now), Running: job.State == ops.Running, States: make([]string, len(job.Plan.Steps))}
 		if job.State == ops.Planned {
@@ -52,7 +35,7 @@ func operationsOf(list []ops.Job, admin bool, now time.Time) operations {
 				row.Gain = cluster.Bytes(float64(r.Gained))
 			}
 		}
-		o.List = append(o.List, row)
+		rows = append(rows, row)
 	}
-	return o
+	return rows
 }

@@ -263,11 +263,10 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clu
 	}
 	model.Events = eventRows(events, now)
 	model.Alerts = p.alerts.of(name, now)
-	may := p.MayChange(r, name)
-	model.Benchmarks = benchmarksOf(p.Benchmarks(name), may, now)
-	model.Remedies, model.Approves = remediesOf(p.Remedies(name), now), may
-	model.Operations = operationsOf(p.Operations(name), may, now)
-	model.Operations.Outage = view.Verdict.Voters.OK && view.Verdict.Voters.V <= 2
+	model.MayChange = p.MayChange(r, name)
+	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
+	model.Remedies = remedyRows(p.Remedies(name), now)
+	model.Operations = operationRows(p.Operations(name), now)
 	return model
 }
 

@@ -114,7 +114,7 @@ func TestDirection(t *testing.T) {
 	view := viewOf(1, member(1, "a\u202eb", nil), member(2, "שרת", nil))
 	view.Verdict.Cluster = "x\u2066 %/y"
 	model := clusterPageOf(view, nil, nil, now)
-	model.Operations.Admin = true
+	model.MayChange = true
 	html, err := draw("cluster", "", model)
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ type remedyRow struct {
 	Approval string
 }
 
-func remediesOf(list []remedy.Proposal, now time.Time) []remedyRow {
+func remedyRows(list []remedy.Proposal, now time.Time) []remedyRow {
 	rows := make([]remedyRow, len(list))
 	for i, p := range list {
 		rows[i] = remedyRow{Proposal: p, Text: p.Summary(), Lasting: "for " + lasting(now.Sub(p.Since)) + ", since " + clock(p.Since, now)}
