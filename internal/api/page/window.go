@@ -15,15 +15,10 @@ import (
 // so that a link shows the same range.
 type window struct {
 	From, To time.Time
-	Fixed    bool   // otherwise it always ends now
-	Query    string // that selects the same window
-	Choices  []choice
-}
-
-// choice is a window offered on the page.
-type choice struct {
-	Last   string
-	Chosen bool
+	Fixed    bool     // otherwise it always ends now
+	Query    string   // that selects the same window
+	Last     string   // its length as it was given; "" if it is fixed
+	Choices  []string // lengths that the page offers
 }
 
 const defaultWindow = "1h"
@@ -37,8 +32,8 @@ var longChoices = []string{"7d", "30d", "365d"}
 // hour. Set long if the history covers more than a few hours.
 func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 	bad := func(message string) error { return &httpserver.Error{Status: http.StatusBadRequest, Message: message} }
-	from, to, last := query.Get("from"), query.Get("to"), query.Get("last")
-	w := window{To: now}
+	from, to := query.Get("from"), query.Get("to")
+	w := window{To: now, Choices: choices}
 	switch {
 	case from != "" || to != "":
 		var err1, err2 error
@@ -51,20 +46,16 @@ func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 		w.From, w.To = w.From.UTC(), w.To.UTC()
 		w.Query = url.Values{"from": {from}, "to": {to}}.Encode()
 	default:
-		last = cmp.Or(last, defaultWindow)
-		length, err := config.ParseDuration(last)
+		w.Last = cmp.Or(query.Get("last"), defaultWindow)
+		length, err := config.ParseDuration(w.Last)
 		if err != nil || length <= 0 {
 			return w, bad("last must be a duration such as 15m or 3h")
 		}
 		w.From = now.Add(-length)
-		w.Query = url.Values{"last": {last}}.Encode()
+		w.Query = url.Values{"last": {w.Last}}.Encode()
 	}
-	offered := choices
 	if long {
-		offered = slices.Concat(choices, longChoices)
-	}
-	for _, c := range offered {
-		w.Choices = append(w.Choices, choice{c, !w.Fixed && c == last})
+		w.Choices = slices.Concat(choices, longChoices)
 	}
 	return w, nil
 }
