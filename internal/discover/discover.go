@@ -85,11 +85,9 @@ func (s *Source) Watch(ctx context.Context, handle func(Result)) {
 			return
 		}
 		handle(r)
-		wait := time.NewTimer(s.interval(r))
 		select {
-		case <-wait.C:
+		case <-time.After(s.interval(r)):
 		case <-ctx.Done():
-			wait.Stop()
 			return
 		}
 	}
@@ -112,5 +110,6 @@ func (s *Source) look(ctx context.Context) Result {
 	}
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
-	return s.records(ctx)
+	endpoints, err := s.records(ctx)
+	return Result{endpoints, err}
 }

@@ -31,7 +31,7 @@ func (s *Source) service(general string) string {
 // records looks up the SRV records for TLS. It uses those without TLS only if there are no others
 // and TLS is not configured, so that neither a missing record nor one that an attacker adds leads
 // to unencrypted connections.
-func (s *Source) records(ctx context.Context) Result {
+func (s *Source) records(ctx context.Context) ([]string, error) {
 	secure, plain := s.service(secureService), s.service(plainService)
 	endpoints, err := s.lookup(ctx, secure, "https")
 	if err == nil && len(endpoints) == 0 && !s.cluster.TLS.Enabled {
@@ -39,17 +39,15 @@ func (s *Source) records(ctx context.Context) Result {
 	}
 	switch {
 	case err != nil:
+		return nil, err
 	case len(endpoints) == 0 && s.cluster.TLS.Enabled:
-		err = fmt.Errorf("no SRV records %s, which are required because TLS is configured", name(secure, s.cluster.DNSSRV))
+		return nil, fmt.Errorf("no SRV records %s, which are required because TLS is configured", name(secure, s.cluster.DNSSRV))
 	case len(endpoints) == 0:
-		err = fmt.Errorf("no SRV records %s or %s", name(secure, s.cluster.DNSSRV), name(plain, s.cluster.DNSSRV))
+		return nil, fmt.Errorf("no SRV records %s or %s", name(secure, s.cluster.DNSSRV), name(plain, s.cluster.DNSSRV))
 	case len(endpoints) > maxEndpoints:
-		err = fmt.Errorf("%d SRV records are too many, the maximum is %d", len(endpoints), maxEndpoints)
+		return nil, fmt.Errorf("%d SRV records are too many, the maximum is %d", len(endpoints), maxEndpoints)
 	}
-	if err != nil {
-		return Result{Err: err}
-	}
-	return Result{Endpoints: endpoints}
+	return endpoints, nil
 }
 
 // lookup returns the endpoints from the SRV records of a service, if there are any.
