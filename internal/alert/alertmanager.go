@@ -1,7 +1,6 @@
 package alert
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -134,31 +133,25 @@ func ask[From, To any](a *Alertmanager, last *answer[[]To], path string, of func
 		return last.value, last.err
 	}
 	var errs []error
-	last.value, last.err = nil, nil
 	for _, base := range a.urls {
 		var list []From
 		if err := a.get(strings.TrimRight(base, "/")+path, &list); err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		errs = nil
-		last.value = make([]To, len(list))
+		last.value, last.err, last.at = make([]To, len(list)), nil, time.Now()
 		for i := range list {
 			last.value[i] = of(list[i])
 		}
-		break
+		return last.value, nil
 	}
-	last.err, last.at = errors.Join(errs...), time.Now()
-	return last.value, last.err
+	last.value, last.err, last.at = nil, errors.Join(errs...), time.Now()
+	return nil, last.err
 }
 
 // get requests a response for all waiting callers, so it does not depend on the context of one.
 func (a *Alertmanager) get(address string, into any) error {
-	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, address, nil)
-	if err != nil {
-		return err
-	}
-	resp, err := a.client.Do(req)
+	resp, err := a.client.Get(address)
 	if err != nil {
 		return err
 	}
