@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
@@ -129,14 +130,14 @@ func (a *api) auditLog(q *question) (any, error) {
 	may, list := rightsOf(q.Request), []changeLine{}
 	ours := map[string]bool{}
 	for _, c := range a.Fleet.Configs() {
-		ours[c.Name] = may.on(c.Name, c.Labels, admin)
+		ours[c.Name] = may.on(c.Name, c.Labels, config.Admin)
 	}
 	// The latest changes are only in memory, older ones only in the archive, and many in
 	// both.
 	known := map[changeLine]bool{}
 	take := func(c store.Change) {
 		line := changeLine{timeOf(c.Time), c.User, c.Way, c.Action, c.Cluster, c.From, c.Outcome, c.Status, c.Reason, c.Request}
-		if !known[line] && (may.everywhere(admin) || ours[c.Cluster]) {
+		if !known[line] && (may.everywhere(config.Admin) || ours[c.Cluster]) {
 			known[line] = true
 			list = append(list, line)
 		}

@@ -17,11 +17,6 @@ import (
 // WebhookPath is where Alertmanager sends alerts, below the prefix.
 const WebhookPath = "/api/v1/alerts/webhook"
 
-const (
-	operator = config.Operator
-	admin    = config.Admin
-)
-
 // need is the permission that a route requires before its handler runs. The default
 // is permission to read everything.
 type need int
@@ -123,9 +118,9 @@ func (a *api) permit(r *http.Request, n need) error {
 	case toChange:
 		return a.mayChange(may)
 	case toAudit:
-		return may.need(may.somewhere(admin), "this requires the role admin (api.auth.bindings)")
+		return may.need(may.somewhere(config.Admin), "this requires the role admin (api.auth.bindings)")
 	case toReload:
-		return may.besides(r.Context(), admin)
+		return may.besides(r.Context(), config.Admin)
 	}
 	return may.need(may.all, "this shows all clusters, and requires read access to all of them (api.auth)") // toReadAll
 }
@@ -151,7 +146,7 @@ func (a *api) mayChange(may *rights) error {
 	if !a.Settings.Admin {
 		return refuse(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
 	}
-	return may.need(may.somewhere(operator), "changing a cluster requires the role operator (api.auth.bindings)")
+	return may.need(may.somewhere(config.Operator), "changing a cluster requires the role operator (api.auth.bindings)")
 }
 
 // changing is mayChangeCluster for the caller of r. It also adds the cluster to the
@@ -172,7 +167,7 @@ func (a *api) mayChangeCluster(may *rights, name string) error {
 	if !ok {
 		return nil // the handler reports that the cluster does not exist
 	}
-	if err := may.need(may.on(name, c.Labels, operator), "changing this cluster requires the role operator (api.auth.bindings)"); err != nil {
+	if err := may.need(may.on(name, c.Labels, config.Operator), "changing this cluster requires the role operator (api.auth.bindings)"); err != nil {
 		return err
 	}
 	if _, ok := c.ForOperations(); !ok {
@@ -215,7 +210,7 @@ func (a *api) guarded(rt *route) http.Handler {
 // authenticated if there are no bindings; if neither is configured, from this host. The
 // code is 0 if it may.
 func MayNotify(r *http.Request) (code int, why string) {
-	err := rightsOf(r).besides(r.Context(), operator)
+	err := rightsOf(r).besides(r.Context(), config.Operator)
 	if err == nil {
 		return 0, ""
 	}

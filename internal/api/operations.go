@@ -69,7 +69,7 @@ func (a *api) operated(r *http.Request, name string, membership bool) (config.Cl
 		return c, a.question(r).known(fleet.ErrUnknownCluster)
 	}
 	may := rightsOf(r)
-	return c, may.need(!membership || may.on(name, c.Labels, admin), "changing the members of a cluster requires the role admin (api.auth.bindings)")
+	return c, may.need(!membership || may.on(name, c.Labels, config.Admin), "changing the members of a cluster requires the role admin (api.auth.bindings)")
 }
 
 // configOf returns the configuration of a cluster; ok is false if there is none.
