@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,11 +32,7 @@ func identified(next http.Handler) http.Handler {
 	})
 }
 
-func isRequestID(id string) bool {
-	return id != "" && len(id) <= 64 && !strings.ContainsFunc(id, func(r rune) bool {
-		return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && r != '-' && r != '_' && r != '.'
-	})
-}
+var isRequestID = regexp.MustCompile(`^[0-9A-Za-z._-]{1,64}$`).MatchString
 
 // sharing allows requests from pages of other origins, as configured (CORS).
 func sharing(c config.CORS, next http.Handler) http.Handler {
