@@ -181,7 +181,6 @@ func (r *Receiver) forget() {
 	delete(r.unstored, oldest.Fingerprint)
 }
 
-// event converts a change to an event.
 func event(a Alert) store.Event {
 	e := store.Event{
 		Time: a.ReceivedAt, Type: store.AlertFiring, Severity: store.Warning, Cluster: a.Labels["cluster"], Member: a.Labels["member"],

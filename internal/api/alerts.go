@@ -168,7 +168,6 @@ type silence struct {
 	EndsAt    time.Time `json:"ends_at"`
 }
 
-// silences lists the silences of Alertmanager.
 func (a *api) silences(q *question) (any, error) {
 	states := q.words("state", "active", "pending", "expired")
 	if len(states) == 0 {

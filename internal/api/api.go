@@ -79,7 +79,6 @@ type Options struct {
 	ExternalURL *url.URL // at which clients reach etcd-monitor; nil to use that of the request
 }
 
-// api serves the routes.
 type api struct {
 	Options
 	began   time.Time
@@ -140,7 +139,6 @@ type route struct {
 	page bool
 }
 
-// routes returns the table of all routes.
 func (a *api) routes() []route {
 	// Both apply the limits of the API.
 	ask := func(f func(*question) (any, error)) http.Handler { return a.limited(a.ask(f)) }

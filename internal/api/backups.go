@@ -7,7 +7,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
-// backupLine is a backup in a response.
 type backupLine struct {
 	Time     time.Time  `json:"time"`
 	File     string     `json:"file"`

@@ -41,7 +41,6 @@ type member struct {
 	Unavailable        gaps                `json:"unavailable"`
 }
 
-// members lists the members of a cluster.
 func (a *api) members(_ *question, view *fleet.View) (any, error) {
 	answer := struct {
 		Cluster     string    `json:"cluster"`
@@ -121,7 +120,6 @@ func certificateOf(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 	return cluster.Opt[time.Time]{V: timeOf(first), OK: !first.IsZero()}
 }
 
-// leaderChange is one change of leader.
 type leaderChange struct {
 	Timestamp     time.Time `json:"timestamp"`
 	OldLeaderID   string    `json:"old_leader_id"`

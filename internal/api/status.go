@@ -262,12 +262,10 @@ func (a *api) clusters(q *question) (any, error) {
 	}{list, len(list)}, nil
 }
 
-// oneCluster returns the line of one cluster.
 func (a *api) oneCluster(q *question, view *fleet.View) (any, error) {
 	return a.lines(q.Context(), []fleet.View{*view})[0], nil
 }
 
-// lines returns the line of each cluster.
 func (a *api) lines(ctx context.Context, views []fleet.View) []clusterLine {
 	endpoints := map[string][]string{}
 	for _, c := range a.Fleet.Configs() {

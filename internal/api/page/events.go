@@ -8,7 +8,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
-// eventRow is one event.
 type eventRow struct {
 	store.Event
 

@@ -90,7 +90,6 @@ type Options struct {
 	MayChange func(r *http.Request, cluster string) bool
 }
 
-// pages serves the pages.
 type pages struct {
 	Options
 	live   *live

@@ -50,7 +50,6 @@ func runbookLink(to string) string {
 	}
 }
 
-// runbook serves one runbook.
 func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	name := strings.TrimSuffix(r.PathValue("name"), ".md")
 	page, err := docs.Runbook(name)
