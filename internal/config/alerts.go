@@ -9,15 +9,15 @@ import (
 
 // Alerts configures the notifications that Alertmanager sends.
 type Alerts struct {
-	DedupWindow    time.Duration
-	RepeatInterval time.Duration // 0 for the default of each severity
-	WatchdogFile   string        // file with the URL of the dead man's switch; "" for none
+	DedupWindow    time.Duration `key:"dedup_window"`
+	RepeatInterval time.Duration `key:"repeat_interval"`            // 0 for the default of each severity
+	WatchdogFile   string        `key:"watchdog_url_file,absolute"` // file with the URL of the dead man's switch; "" for none
 
-	Email     Email
-	Slack     Slack
-	PagerDuty PagerDuty
-	Webhook   Webhook
-	Console   Console
+	Email     Email     `key:"email"`
+	Slack     Slack     `key:"slack"`
+	PagerDuty PagerDuty `key:"pagerduty"`
+	Webhook   Webhook   `key:"webhook"`
+	Console   Console   `key:"console"`
 	// Routes are the enabled channels of each severity.
 	Routes map[string][]string
 }
@@ -26,43 +26,44 @@ type Alerts struct {
 
 // Email configures notifications by e-mail.
 type Email struct {
-	Enabled      bool
-	Server       string
-	Port         int
-	From         string
-	To           []string
-	Username     string
-	Password     Secret
-	PasswordFile string
-	RequireTLS   bool
+	Enabled      bool     `key:"enabled"`
+	Server       string   `key:"smtp_server"`
+	Port         int      `key:"smtp_port"`
+	From         string   `key:"from"`
+	To           []string `key:"to"`
+	Username     string   `key:"username"`
+	Password     Secret   `key:"password"`
+	PasswordFile string   `key:"password_file,absolute"`
+	RequireTLS   bool     `key:"require_tls"`
 }
 
 // Slack configures notifications to Slack.
 type Slack struct {
-	Enabled         bool
-	URL             Secret
-	URLFile         string
-	Channel         string
-	Username, Emoji string
+	Enabled  bool   `key:"enabled"`
+	URL      Secret `key:"webhook_url"`
+	URLFile  string `key:"webhook_url_file,absolute"`
+	Channel  string `key:"channel"`
+	Username string `key:"username"`
+	Emoji    string `key:"icon_emoji"`
 }
 
 // PagerDuty configures notifications to PagerDuty.
 type PagerDuty struct {
-	Enabled bool
-	Key     Secret
-	KeyFile string
+	Enabled bool   `key:"enabled"`
+	Key     Secret `key:"integration_key"`
+	KeyFile string `key:"integration_key_file,absolute"`
 }
 
 // Webhook configures notifications to an HTTP endpoint.
 type Webhook struct {
-	Enabled bool
-	URL     Secret
-	Headers map[string]Secret
+	Enabled bool              `key:"enabled"`
+	URL     Secret            `key:"url"`
+	Headers map[string]Secret `key:"headers"`
 }
 
 // Console configures alerts in our own log.
 type Console struct {
-	Enabled   bool
+	Enabled   bool   `key:"enabled"`
 	TokenFile string // file with the token that Alertmanager must send; "" for none
 }
 
@@ -82,35 +83,9 @@ var defaultRoutes = map[string][]string{
 // Alerts returns the configuration of notifications.
 func (f *File) Alerts() Alerts {
 	d := f.c.doc
-	a := Alerts{
-		DedupWindow: get[time.Duration](d, "alerts.dedup_window"), RepeatInterval: get[time.Duration](d, "alerts.repeat_interval"),
-		WatchdogFile: d.absolute("alerts.watchdog_url_file"),
-		Email: Email{
-			Enabled: get[bool](d, "alerts.email.enabled"),
-			Server:  get[string](d, "alerts.email.smtp_server"), Port: int(get[int64](d, "alerts.email.smtp_port")),
-			From: get[string](d, "alerts.email.from"), To: slices.Clone(get[[]string](d, "alerts.email.to")),
-			Username: get[string](d, "alerts.email.username"), Password: get[Secret](d, "alerts.email.password"),
-			PasswordFile: d.absolute("alerts.email.password_file"), RequireTLS: get[bool](d, "alerts.email.require_tls"),
-		},
-		Slack: Slack{
-			Enabled: get[bool](d, "alerts.slack.enabled"),
-			URL:     get[Secret](d, "alerts.slack.webhook_url"), URLFile: d.absolute("alerts.slack.webhook_url_file"),
-			Channel:  get[string](d, "alerts.slack.channel"),
-			Username: get[string](d, "alerts.slack.username"), Emoji: get[string](d, "alerts.slack.icon_emoji"),
-		},
-		PagerDuty: PagerDuty{
-			Enabled: get[bool](d, "alerts.pagerduty.enabled"),
-			Key:     get[Secret](d, "alerts.pagerduty.integration_key"), KeyFile: d.absolute("alerts.pagerduty.integration_key_file"),
-		},
-		Webhook: Webhook{
-			Enabled: get[bool](d, "alerts.webhook.enabled"), URL: get[Secret](d, "alerts.webhook.url"),
-			Headers: get[map[string]Secret](d, "alerts.webhook.headers"),
-		},
-		Console: Console{
-			Enabled: get[bool](d, "alerts.console.enabled"), TokenFile: d.absolute("alertmanager.webhook_token_file"),
-		},
-		Routes: map[string][]string{},
-	}
+	a := decode[Alerts](d, "alerts")
+	a.Console.TokenFile = d.absolute("alertmanager.webhook_token_file")
+	a.Routes = map[string][]string{}
 	for _, severity := range Severities {
 		channels, said := d.settings["alerts.routes."+severity].value.([]string)
 		if !said {

@@ -4,10 +4,10 @@ import "time"
 
 // API configures the API.
 type API struct {
-	Admin         bool // allow requests that modify clusters or put load on them
-	Timeout       time.Duration
-	MaxConcurrent int
-	Rate          float64 // requests per second and client; 0 for no limit
+	Admin         bool          `key:"enable_admin"` // allow requests that modify clusters or put load on them
+	Timeout       time.Duration `key:"timeout"`
+	MaxConcurrent int           `key:"max_concurrent"`
+	Rate          float64       // requests per second and client; 0 for no limit
 	Burst         int
 	CORS          CORS
 	// MaxBenchmark is the maximum number of operations of a benchmark started by the API.
@@ -16,26 +16,22 @@ type API struct {
 
 // CORS configures cross-origin requests.
 type CORS struct {
-	Origins, Methods, Headers []string // no origins: CORS is disabled; "*": any origin
-	Credentials               bool
+	Origins     []string `key:"allowed_origins"` // no origins: CORS is disabled; "*": any origin
+	Methods     []string `key:"allowed_methods"`
+	Headers     []string `key:"allowed_headers"`
+	Credentials bool     `key:"allow_credentials"`
 }
 
 // API returns the configuration of the API.
 func (f *File) API() API {
 	d := f.c.doc
-	a := API{
-		Admin: get[bool](d, "api.enable_admin"), Timeout: get[time.Duration](d, "api.timeout"),
-		MaxConcurrent: int(get[int64](d, "api.max_concurrent")),
-		MaxBenchmark:  get[int64](d, "benchmark.max_api_operations"),
-	}
+	a := decode[API](d, "api")
+	a.MaxBenchmark = get[int64](d, "benchmark.max_api_operations")
 	if get[bool](d, "api.rate_limit.enabled") {
 		a.Rate, a.Burst = float64(get[int64](d, "api.rate_limit.requests_per_minute"))/60, int(get[int64](d, "api.rate_limit.burst"))
 	}
 	if get[bool](d, "api.cors.enabled") {
-		a.CORS = CORS{
-			Origins: get[[]string](d, "api.cors.allowed_origins"), Methods: get[[]string](d, "api.cors.allowed_methods"),
-			Headers: get[[]string](d, "api.cors.allowed_headers"), Credentials: get[bool](d, "api.cors.allow_credentials"),
-		}
+		a.CORS = decode[CORS](d, "api.cors")
 	}
 	return a
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -48,12 +47,13 @@ type Access struct {
 // Binding grants a role to users and groups. None takes a permission away: otherwise, leaving a
 // group could add some.
 type Binding struct {
-	Role          Role
-	Users, Groups []string // such as oidc:ann
+	Role   Role     `key:"role"`
+	Users  []string `key:"users"` // such as oidc:ann
+	Groups []string `key:"groups"`
 	// Clusters selects clusters by name, Labels by label; at most one of them is set. If
 	// neither is, the binding applies to all clusters.
-	Clusters []string
-	Labels   map[string]string
+	Clusters []string          `key:"clusters"`
+	Labels   map[string]string `key:"labels"`
 }
 
 // All reports whether the binding applies to all clusters.
@@ -76,67 +76,61 @@ func (b *Binding) Covers(name string, labels map[string]string) bool {
 // Identity configures authentication, in addition to the passwords and client
 // certificates of the web configuration.
 type Identity struct {
-	TokensFile             string // "" if not configured, like all files and URLs here
-	UserClaim, GroupsClaim string
-	Leeway, MaxLifetime    time.Duration
-	OIDC                   OIDC
-	JWT                    JWT
-	Introspection          Introspection
-	ExternalURL            *url.URL // URL for access from outside; nil if not known
+	TokensFile    string        `key:"tokens_file,file"` // "" if not configured, like all files and URLs here
+	UserClaim     string        `key:"username_claim"`
+	GroupsClaim   string        `key:"groups_claim"`
+	Leeway        time.Duration `key:"leeway"`
+	MaxLifetime   time.Duration `key:"max_lifetime"`
+	OIDC          OIDC          `key:"oidc"`
+	JWT           JWT           `key:"jwt"`
+	Introspection Introspection `key:"introspection"`
+	ExternalURL   *url.URL      // URL for access from outside; nil if not known
 }
 
 // OIDC configures an OpenID Connect provider.
 type OIDC struct {
-	IssuerURL, ClientID, ClientSecretFile, Audience string
-	Algorithms                                      []string
-	Login                                           bool // users can log in on the status page
-	Scopes                                          []string
-	Session                                         time.Duration
+	IssuerURL        string        `key:"issuer_url"`
+	ClientID         string        `key:"client_id"`
+	ClientSecretFile string        `key:"client_secret_file,file"`
+	Audience         string        `key:"audience"`
+	Algorithms       []string      `key:"algorithms"`
+	Login            bool          `key:"login"` // users can log in on the status page
+	Scopes           []string      `key:"scopes"`
+	Session          time.Duration `key:"session"`
 }
 
 // JWT configures tokens that are signed with a key of the operator.
 type JWT struct {
-	PublicKeyFile, Issuer, Audience string
-	Algorithms                      []string
+	PublicKeyFile string   `key:"public_key_file,file"`
+	Issuer        string   `key:"issuer"`
+	Audience      string   `key:"audience"`
+	Algorithms    []string `key:"algorithms"`
 }
 
 // Introspection configures the endpoint that verifies opaque tokens.
-type Introspection struct{ URL, ClientID, ClientSecretFile, Audience string }
+type Introspection struct {
+	URL              string `key:"url"`
+	ClientID         string `key:"client_id"`
+	ClientSecretFile string `key:"client_secret_file,file"`
+	Audience         string `key:"audience"`
+}
 
 // Access returns the authorization rules.
 func (f *File) Access() Access {
 	d := f.c.doc
 	a := Access{Reading: get[string](d, "api.auth.reading")}
 	for _, path := range d.elements("api.auth.bindings") {
-		a.Bindings = append(a.Bindings, Binding{
-			Role: Role(get[string](d, path+".role")), Users: slices.Clone(get[[]string](d, path+".users")), Groups: slices.Clone(get[[]string](d, path+".groups")),
-			Clusters: slices.Clone(get[[]string](d, path+".clusters")), Labels: maps.Clone(get[map[string]string](d, path+".labels")),
-		})
+		a.Bindings = append(a.Bindings, decode[Binding](d, path))
 	}
 	return a
 }
 
 // Identity returns the configuration of authentication.
 func (f *File) Identity() Identity {
-	d := f.c.doc
-	text := func(name string) string { return get[string](d, "api.auth."+name) }
-	file := func(name string) string { return d.filename("api.auth." + name) }
-	lasting := func(name string) time.Duration { return get[time.Duration](d, "api.auth."+name) }
-	list := func(name string) []string { return slices.Clone(get[[]string](d, "api.auth."+name)) }
-	return Identity{
-		TokensFile: file("tokens_file"), UserClaim: text("username_claim"), GroupsClaim: text("groups_claim"),
-		Leeway: lasting("leeway"), MaxLifetime: lasting("max_lifetime"), ExternalURL: f.ExternalURL(),
-		OIDC: OIDC{
-			IssuerURL: text("oidc.issuer_url"), ClientID: text("oidc.client_id"), ClientSecretFile: file("oidc.client_secret_file"),
-			Audience: cmp.Or(text("oidc.audience"), text("oidc.client_id")), Algorithms: list("oidc.algorithms"), Login: get[bool](d, "api.auth.oidc.login"),
-			Scopes: list("oidc.scopes"), Session: lasting("oidc.session"),
-		},
-		JWT: JWT{PublicKeyFile: file("jwt.public_key_file"), Issuer: text("jwt.issuer"), Audience: text("jwt.audience"), Algorithms: list("jwt.algorithms")},
-		Introspection: Introspection{
-			URL: text("introspection.url"), ClientID: text("introspection.client_id"),
-			ClientSecretFile: file("introspection.client_secret_file"), Audience: text("introspection.audience"),
-		},
-	}
+	i := decode[Identity](f.c.doc, "api.auth")
+	i.OIDC.Audience = cmp.Or(i.OIDC.Audience, i.OIDC.ClientID)
+	i.ExternalURL = f.ExternalURL()
+	return i
 }
 
 // Ways are the authentication methods, by their prefix in bindings.

@@ -7,76 +7,59 @@ import (
 
 // Benchmark holds the defaults of benchmarks, which flags can override.
 type Benchmark struct {
-	Enabled  bool // serve runs benchmarks on a schedule
-	Interval time.Duration
+	Enabled  bool          `key:"enabled"` // serve runs benchmarks on a schedule
+	Interval time.Duration `key:"interval"`
 
-	Pushgateway Pushgateway
+	Pushgateway Pushgateway `key:"pushgateway"`
 
-	Type                            string
-	Connections, Clients            int
-	KeySize, ValueSize              int // bytes
-	Operations                      int64
-	Duration                        time.Duration // instead of Operations; 0 if not set
-	KeyPrefix                       string
-	TargetLeader                    bool
-	Rate                            float64 // operations per second; 0 for as fast as possible
-	ReadRatio                       float64
-	RangeSize                       int64
-	TxnOps                          int
-	ReadThroughput, WriteThroughput float64 // targets, per second
-	P99Seconds, MaxErrorRate        float64 // targets
-	EnforceSLO                      bool
+	Type            string        `key:"default.type"`
+	Connections     int           `key:"default.connections"`
+	Clients         int           `key:"default.clients"`
+	KeySize         int           `key:"default.key_size"`   // bytes
+	ValueSize       int           `key:"default.value_size"` // bytes
+	Operations      int64         `key:"default.total_operations"`
+	Duration        time.Duration `key:"default.duration"` // instead of Operations; 0 if not set
+	KeyPrefix       string        `key:"default.key_prefix"`
+	TargetLeader    bool          `key:"default.target_leader"`
+	Rate            float64       `key:"default.rate_limit"` // operations per second; 0 for as fast as possible
+	ReadRatio       float64       `key:"default.read_ratio"`
+	RangeSize       int64         `key:"default.range_size"`
+	TxnOps          int           `key:"default.txn_ops"`
+	ReadThroughput  float64       `key:"slo.read_throughput"`  // target, per second
+	WriteThroughput float64       `key:"slo.write_throughput"` // target, per second
+	P99Seconds      float64       // target
+	MaxErrorRate    float64       `key:"slo.max_error_rate"`
+	EnforceSLO      bool          `key:"slo.enforce"`
 }
 
 // Pushgateway configures where results are pushed to.
 type Pushgateway struct {
-	URL, Job                  string // without a URL, results are not pushed
-	Username, PasswordFile    string
-	CAFile, CertFile, KeyFile string
-	InsecureSkipVerify        bool
+	URL                string `key:"url"` // without a URL, results are not pushed
+	Job                string `key:"job"`
+	Username           string `key:"username"`
+	PasswordFile       string `key:"password_file,file"`
+	CAFile             string `key:"ca_file,file"`
+	CertFile           string `key:"cert_file,file"`
+	KeyFile            string `key:"key_file,file"`
+	InsecureSkipVerify bool   `key:"insecure_skip_verify"`
 }
 
 // Benchmark returns the defaults of benchmarks.
 func (f *File) Benchmark() Benchmark {
-	d := f.c.doc
-	const run, slo = "benchmark.default.", "benchmark.slo."
-	return Benchmark{
-		Enabled: get[bool](d, "benchmark.enabled"), Interval: get[time.Duration](d, "benchmark.interval"),
-		Pushgateway: d.pushgateway(),
-		Type:        get[string](d, run+"type"),
-		Connections: int(get[int64](d, run+"connections")), Clients: int(get[int64](d, run+"clients")),
-		KeySize: int(get[int64](d, run+"key_size")), ValueSize: int(get[int64](d, run+"value_size")),
-		Operations: get[int64](d, run+"total_operations"), Duration: get[time.Duration](d, run+"duration"),
-		KeyPrefix:    strings.TrimRight(get[string](d, run+"key_prefix"), "/"),
-		TargetLeader: get[bool](d, run+"target_leader"), Rate: float64(get[int64](d, run+"rate_limit")),
-		ReadRatio: get[float64](d, run+"read_ratio"), RangeSize: get[int64](d, run+"range_size"),
-		TxnOps:         int(get[int64](d, run+"txn_ops")),
-		ReadThroughput: get[float64](d, slo+"read_throughput"), WriteThroughput: get[float64](d, slo+"write_throughput"),
-		P99Seconds: get[float64](d, slo+"p99_latency_ms") / 1000, MaxErrorRate: get[float64](d, slo+"max_error_rate"),
-		EnforceSLO: get[bool](d, slo+"enforce"),
-	}
+	b := decode[Benchmark](f.c.doc, "benchmark")
+	b.KeyPrefix = strings.TrimRight(b.KeyPrefix, "/")
+	b.P99Seconds = get[float64](f.c.doc, "benchmark.slo.p99_latency_ms") / 1000
+	return b
 }
 
-// gatewaySection is the section of the Pushgateway.
-const gatewaySection = "benchmark.pushgateway."
-
-func (d *document) pushgateway() Pushgateway {
-	const at = gatewaySection
-	return Pushgateway{
-		URL: get[string](d, at+"url"), Job: get[string](d, at+"job"),
-		Username: get[string](d, at+"username"), PasswordFile: d.filename(at + "password_file"),
-		CAFile: d.filename(at + "ca_file"), CertFile: d.filename(at + "cert_file"), KeyFile: d.filename(at + "key_file"),
-		InsecureSkipVerify: get[bool](d, at+"insecure_skip_verify"),
-	}
-}
-
-// gatewayFiles checks the files that the section names, so that errors show up before a
+// gatewayFiles checks the files of the Pushgateway, so that errors show up before a
 // benchmark and not after it.
 func (d *document) gatewayFiles() {
+	const at = "benchmark.pushgateway."
 	for _, name := range []string{"password_file", "ca_file", "cert_file", "key_file"} {
-		d.read(gatewaySection + name)
+		d.read(at + name)
 	}
-	d.needs(gatewaySection, "password_file", "username")
-	d.needs(gatewaySection, "cert_file", "key_file")
-	d.needs(gatewaySection, "key_file", "cert_file")
+	d.needs(at, "password_file", "username")
+	d.needs(at, "cert_file", "key_file")
+	d.needs(at, "key_file", "cert_file")
 }

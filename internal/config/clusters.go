@@ -4,34 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
 
 // cluster builds the cluster configured at path, and records its problems.
 func (d *document) cluster(path string) Cluster {
-	c := Cluster{
-		Name:        get[string](d, path+".name"),
-		DNSSRV:      get[string](d, path+".dns_srv"),
-		TargetsFile: d.filename(path + ".file"),
-		Labels:      get[map[string]string](d, path+".labels"),
-		DialTimeout: get[time.Duration](d, path+".dial_timeout"),
-		QuotaBytes:  int64(get[size](d, path+".db_quota_bytes")),
-		TLS: TLS{
-			Enabled:            get[bool](d, path+".tls.enabled"),
-			CAFile:             d.filename(path + ".tls.ca_file"),
-			CertFile:           d.filename(path + ".tls.cert_file"),
-			KeyFile:            d.filename(path + ".tls.key_file"),
-			ServerName:         get[string](d, path+".tls.server_name"),
-			InsecureSkipVerify: get[bool](d, path+".tls.insecure_skip_verify"),
-		},
-		Auth: Auth{
-			Username:     get[string](d, path+".auth.username"),
-			Password:     get[Secret](d, path+".auth.password"),
-			PasswordFile: d.filename(path + ".auth.password_file"),
-		},
-		Operations: d.operations(path),
-		Backups:    d.backups(path),
-	}
+	c := decode[Cluster](d, path)
+	c.Operations = d.operations(path + ".operations")
+	c.Backups = d.backups(path)
 	if _, there := d.sections[path]; !there && d.failed(path) {
 		return c // it is not a section, which has been reported already
 	}
@@ -48,12 +27,6 @@ func (d *document) cluster(path string) Cluster {
 	d.mixed(path, c)
 	d.files(path)
 	return c
-}
-
-// get returns the value at path, or the zero value if there is none.
-func get[T any](d *document, path string) T {
-	v, _ := d.settings[path].value.(T)
-	return v
 }
 
 // urls converts the elements of a list to canonical URLs without duplicates. It warns if

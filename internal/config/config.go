@@ -7,23 +7,24 @@ import "time"
 
 // Cluster is one logical etcd cluster to monitor.
 type Cluster struct {
-	Name      string
+	Name      string   `key:"name"`
 	Endpoints []string // canonical URLs, see ParseEndpoints
 	// DNSSRV and TargetsFile are alternatives to Endpoints: the domain of SRV records, or
 	// a file that is reloaded when it changes, see ParseTargets. At most one of the three
 	// is set.
-	DNSSRV, TargetsFile string
+	DNSSRV      string `key:"dns_srv"`
+	TargetsFile string `key:"file,file"`
 	// DNSSRVName is appended to the service names of the SRV records, as by etcd's
 	// --discovery-srv-name. It cannot be set in a configuration file.
 	DNSSRVName string
 	// Labels are added to the cluster's targets in service discovery.
-	Labels map[string]string
-	TLS    TLS
-	Auth   Auth
+	Labels map[string]string `key:"labels"`
+	TLS    TLS               `key:"tls"`
+	Auth   Auth              `key:"auth"`
 	// Operations holds the credentials for modifying the cluster.
 	Operations Operations
 	// DialTimeout limits the time to establish a connection.
-	DialTimeout time.Duration
+	DialTimeout time.Duration `key:"dial_timeout"`
 	// DiscoverMembers: also monitor members that are in the member list, but not reached
 	// through any endpoint.
 	DiscoverMembers bool
@@ -32,7 +33,7 @@ type Cluster struct {
 	MetricsURLs []string
 	// QuotaBytes is the --quota-backend-bytes of members that do not report it; 0 if not
 	// known.
-	QuotaBytes int64
+	QuotaBytes int64 `key:"db_quota_bytes"`
 	Thresholds Thresholds
 	Backups    Backups
 }
@@ -40,18 +41,20 @@ type Cluster struct {
 // TLS configures connections to etcd. The files are read again when they change.
 type TLS struct {
 	// Enabled: use https for discovered endpoints that have no scheme.
-	Enabled                   bool
-	CAFile, CertFile, KeyFile string
-	ServerName                string // expected in the server's certificate instead of the endpoint's host
-	InsecureSkipVerify        bool
+	Enabled            bool   `key:"enabled"`
+	CAFile             string `key:"ca_file,file"`
+	CertFile           string `key:"cert_file,file"`
+	KeyFile            string `key:"key_file,file"`
+	ServerName         string `key:"server_name"` // expected in the server's certificate instead of the endpoint's host
+	InsecureSkipVerify bool   `key:"insecure_skip_verify"`
 }
 
 // Auth holds a user name and password. It is not needed with client certificates.
 type Auth struct {
-	Username string
-	Password Secret
+	Username string `key:"username"`
+	Password Secret `key:"password"`
 	// PasswordFile is read again when it changes. It cannot be combined with Password.
-	PasswordFile string
+	PasswordFile string `key:"password_file,file"`
 	// Token replaces user and password. It is never renewed, and cannot be set in a
 	// configuration file.
 	Token Secret

@@ -104,72 +104,50 @@ func (f *File) Dashboards() bool { return get[bool](f.c.doc, "features.grafana_d
 
 // Probe configures latency probes.
 type Probe struct {
-	Enabled   bool
-	Samples   int // of each kind per member and metrics interval; 0 leaves it to the size of the fleet
-	Write     bool
-	KeyPrefix string // prefix of the key that is written, without a trailing slash
+	Enabled   bool   `key:"enabled"`
+	Samples   int    `key:"samples"` // of each kind per member and metrics interval; 0 leaves it to the size of the fleet
+	Write     bool   `key:"write"`
+	KeyPrefix string `key:"key_prefix"` // prefix of the key that is written, without a trailing slash
 	// ConfiguredOnly: do not probe members that are not in the endpoints.
 	ConfiguredOnly bool
 }
 
 // Probe configures latency probes.
 func (f *File) Probe() Probe {
-	d := f.c.doc
-	return Probe{
-		Enabled:   get[bool](d, "monitoring.probe.enabled"),
-		Samples:   int(get[int64](d, "monitoring.probe.samples")),
-		Write:     get[bool](d, "monitoring.probe.write"),
-		KeyPrefix: strings.TrimRight(get[string](d, "monitoring.probe.key_prefix"), "/"),
-
-		ConfiguredOnly: !get[bool](d, "monitoring.probe.discovered"),
-	}
+	p := decode[Probe](f.c.doc, "monitoring.probe")
+	p.KeyPrefix = strings.TrimRight(p.KeyPrefix, "/")
+	p.ConfiguredOnly = !get[bool](f.c.doc, "monitoring.probe.discovered")
+	return p
 }
 
 // History is how much history to keep in memory for each cluster.
 type History struct {
-	Points  int // one per metrics interval
-	Changes int // leader and membership changes
+	Points  int `key:"max_points"`     // one per metrics interval
+	Changes int `key:"leader_changes"` // leader and membership changes
 }
 
 // History is how much history to keep in memory for each cluster.
-func (f *File) History() History {
-	d := f.c.doc
-	return History{
-		Points:  int(get[int64](d, "monitoring.history.max_points")),
-		Changes: int(get[int64](d, "monitoring.history.leader_changes")),
-	}
-}
+func (f *File) History() History { return decode[History](f.c.doc, "monitoring.history") }
 
 // Logging configures the log.
 type Logging struct {
-	Level, Format string
-	Output        string // stdout, stderr or file
-	File          LogFile
+	Level  string  `key:"level"`
+	Format string  `key:"format"`
+	Output string  `key:"output"` // stdout, stderr or file
+	File   LogFile `key:"file"`
 }
 
 // LogFile is a log file with rotation.
 type LogFile struct {
-	Path       string
-	MaxSize    int // MiB
-	MaxBackups int // rotated files to keep; 0 for no limit
-	MaxDays    int // days to keep rotated files; 0 for no limit
-	Compress   bool
+	Path       string `key:"path,file"`
+	MaxSize    int    `key:"max_size_mb"`  // MiB
+	MaxBackups int    `key:"max_backups"`  // rotated files to keep; 0 for no limit
+	MaxDays    int    `key:"max_age_days"` // days to keep rotated files; 0 for no limit
+	Compress   bool   `key:"compress"`
 }
 
 // Logging configures the log.
-func (f *File) Logging() Logging {
-	d := f.c.doc
-	return Logging{
-		Level:  get[string](d, "logging.level"),
-		Format: get[string](d, "logging.format"),
-		Output: get[string](d, "logging.output"),
-		File: LogFile{
-			Path: d.filename("logging.file.path"), MaxSize: int(get[int64](d, "logging.file.max_size_mb")),
-			MaxBackups: int(get[int64](d, "logging.file.max_backups")), MaxDays: int(get[int64](d, "logging.file.max_age_days")),
-			Compress: get[bool](d, "logging.file.compress"),
-		},
-	}
-}
+func (f *File) Logging() Logging { return decode[Logging](f.c.doc, "logging") }
 
 // Value is a setting in readable form.
 type Value struct {

@@ -10,21 +10,17 @@ import (
 // Defragment says when it is worthwhile to defragment a member. Flags and API requests can override
 // it.
 type Defragment struct {
-	MinGain       int64   // bytes that the database file must shrink by
-	MinQuotaShare float64 // minimum size of the file, as a fraction of the quota from 0 to 1
+	MinGain       int64   `key:"min_gain"`        // bytes that the database file must shrink by
+	MinQuotaShare float64 `key:"min_quota_share"` // minimum size of the file, as a fraction of the quota from 0 to 1
 	Hours         Hours
-	Pause         time.Duration // between two members
+	Pause         time.Duration `key:"pause"` // between two members
 }
 
 // Defragment returns the defaults for defragmentation.
 func (f *File) Defragment() Defragment {
-	d := f.c.doc
-	const at = "maintenance.defragment."
-	hours, _ := ParseHours(get[string](d, at+"hours")) // cannot fail: the key has been validated
-	return Defragment{
-		MinGain: int64(get[size](d, at+"min_gain")), MinQuotaShare: get[float64](d, at+"min_quota_share"),
-		Hours: hours, Pause: get[time.Duration](d, at+"pause"),
-	}
+	c := decode[Defragment](f.c.doc, "maintenance.defragment")
+	c.Hours, _ = ParseHours(get[string](f.c.doc, "maintenance.defragment.hours")) // cannot fail: the key has been validated
+	return c
 }
 
 // maintenanceKeys are the defaults of operations on clusters.

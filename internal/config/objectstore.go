@@ -13,19 +13,19 @@ import (
 // ObjectStore says how to reach an S3-compatible store. Where a field is zero, the AWS_
 // variable of that name counts, and then the default of Amazon S3.
 type ObjectStore struct {
-	Endpoint string // URL without a path
-	Region   string // empty: ask the store
+	Endpoint string `key:"endpoint"` // URL without a path
+	Region   string `key:"region"`   // empty: ask the store
 	// PathStyle is "true" if the bucket is part of the path, "false" if it is part of the host
 	// name, and empty for what the endpoint is known to need.
-	PathStyle       string
-	CAFile          string
-	CredentialsFile string // in the format of ~/.aws/credentials
-	Profile         string // in that file
+	PathStyle       string `key:"path_style"`
+	CAFile          string `key:"ca_file,file"`
+	CredentialsFile string `key:"credentials_file,file"` // in the format of ~/.aws/credentials
+	Profile         string `key:"profile"`               // in that file
 	// InstanceRole: get credentials from the metadata service of the cloud. It is never
 	// asked otherwise.
-	InstanceRole bool
+	InstanceRole bool `key:"instance_role"`
 	// AllowHTTP allows http to other hosts than this one.
-	AllowHTTP bool
+	AllowHTTP bool `key:"allow_http"`
 }
 
 var objectStoreKeys = []key{
@@ -42,16 +42,11 @@ var objectStoreKeys = []key{
 
 // objectStore reads the section backup.s3.
 func (d *document) objectStore() ObjectStore {
-	const at = "backup.s3."
-	style := get[string](d, at+"path_style")
-	if style == "auto" {
-		style = ""
+	s := decode[ObjectStore](d, "backup.s3")
+	if s.PathStyle == "auto" {
+		s.PathStyle = ""
 	}
-	return ObjectStore{
-		Endpoint: get[string](d, at+"endpoint"), Region: get[string](d, at+"region"), PathStyle: style,
-		CAFile: d.filename(at + "ca_file"), CredentialsFile: d.filename(at + "credentials_file"), Profile: get[string](d, at+"profile"),
-		InstanceRole: get[bool](d, at+"instance_role"), AllowHTTP: get[bool](d, at+"allow_http"),
-	}
+	return s
 }
 
 // objectStoreFaults checks the section's endpoint, and the files that it names.

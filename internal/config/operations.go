@@ -3,9 +3,11 @@ package config
 // Operations holds separate etcd credentials for modifying a cluster. The credentials for
 // monitoring therefore need no write permissions.
 type Operations struct {
-	Enabled                bool // if false, requests that modify the cluster are rejected
-	CertFile, KeyFile      string
-	Username, PasswordFile string
+	Enabled      bool   // if false, requests that modify the cluster are rejected
+	CertFile     string `key:"cert_file,file"`
+	KeyFile      string `key:"key_file,file"`
+	Username     string `key:"username"`
+	PasswordFile string `key:"password_file,file"`
 }
 
 // ForOperations returns the cluster with the credentials for modifying it; false if that
@@ -22,11 +24,7 @@ func (c Cluster) ForOperations() (Cluster, bool) {
 
 // operations reads the credentials at path.
 func (d *document) operations(path string) Operations {
-	path += ".operations"
-	o := Operations{
-		CertFile: d.filename(path + ".cert_file"), KeyFile: d.filename(path + ".key_file"),
-		Username: get[string](d, path+".username"), PasswordFile: d.filename(path + ".password_file"),
-	}
+	o := decode[Operations](d, path)
 	o.Enabled = d.orElse(path+".enabled", o != Operations{})
 	return o
 }

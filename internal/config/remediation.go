@@ -13,9 +13,9 @@ import (
 
 // Remediation says which problems to repair, and how.
 type Remediation struct {
-	Enabled  bool
-	DryRun   bool          // no policy may do more than plan
-	Cooldown time.Duration // between two remedies on a cluster
+	Enabled  bool          `key:"enabled"`
+	DryRun   bool          `key:"dry_run"`  // no policy may do more than plan
+	Cooldown time.Duration `key:"cooldown"` // between two remedies on a cluster
 	// Policies are those of the configuration, followed by the bundled ones. The first
 	// one for a problem that selects a cluster applies to it.
 	Policies []Policy
@@ -165,7 +165,7 @@ func wordsOf[T any](list []T, word func(T) string) string {
 // Remediation returns which problems to repair, and how.
 func (f *File) Remediation() Remediation {
 	d := f.c.doc
-	r := Remediation{Enabled: get[bool](d, "remediation.enabled"), DryRun: get[bool](d, "remediation.dry_run"), Cooldown: get[time.Duration](d, "remediation.cooldown")}
+	r := decode[Remediation](d, "remediation")
 	for _, path := range d.elements("remediation.policies") {
 		if p, _, err := d.policy(path); err == nil { // otherwise remediation is off
 			r.Policies = append(r.Policies, p)

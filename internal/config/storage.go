@@ -8,35 +8,46 @@ import (
 
 // Storage configures persistent history.
 type Storage struct {
-	Path       string      // SQLite database file; "" for none
+	Path       string      `key:"path,file"` // SQLite database file; "" for none
 	PostgreSQL *PostgreSQL // nil for none; cannot be combined with Path
 	Prometheus *Prometheus // source of the measurements, which are then not stored elsewhere; nil for none
 
-	Metrics, Alerts, Events, Audit, Benchmarks, Backups time.Duration // retention periods
+	// Retention periods.
+	Metrics    time.Duration `key:"retention.metrics"`
+	Alerts     time.Duration `key:"retention.alerts"`
+	Events     time.Duration `key:"retention.events"`
+	Audit      time.Duration `key:"retention.audit"`
+	Benchmarks time.Duration `key:"retention.benchmarks"`
+	Backups    time.Duration `key:"retention.backups"`
 
 	Rollups []time.Duration // intervals of the summaries, ascending
-	Batch   int             // maximum number of rows per write
-	Flush   time.Duration   // maximum time before a row is written
+	Batch   int             `key:"batch.size"`           // maximum number of rows per write
+	Flush   time.Duration   `key:"batch.flush_interval"` // maximum time before a row is written
 }
 
 // PostgreSQL configures the connection to the database.
 type PostgreSQL struct {
-	Timescale            bool // TimescaleDB is required
-	Host                 string
-	Port                 int
-	Database, User       string
-	Password             Secret
-	PasswordFile         string // read again for each connection
-	SSLMode, SSLRootCert string
-	DSNFile              string // file with a connection string, instead of the other fields; "" for none
-	MaxConnections       int
+	Timescale      bool   // TimescaleDB is required
+	Host           string `key:"host"`
+	Port           int    `key:"port"`
+	Database       string `key:"database"`
+	User           string `key:"user"`
+	Password       Secret `key:"password"`
+	PasswordFile   string `key:"password_file,file"` // read again for each connection
+	SSLMode        string `key:"ssl_mode"`
+	SSLRootCert    string `key:"ssl_root_cert,file"`
+	DSNFile        string `key:"dsn_file,file"` // file with a connection string, instead of the other fields; "" for none
+	MaxConnections int    `key:"max_connections"`
 }
 
 // Prometheus configures a Prometheus, or another server with the same API.
 type Prometheus struct {
-	URL, Tenant            string // "" for no tenant
-	Username, PasswordFile string
-	TokenFile, CAFile      string
+	URL          string `key:"url"`
+	Tenant       string `key:"tenant"` // "" for none
+	Username     string `key:"username"`
+	PasswordFile string `key:"password_file,file"`
+	TokenFile    string `key:"token_file,file"`
+	CAFile       string `key:"ca_file,file"`
 }
 
 // Writes reports whether history is written to a database.
@@ -45,31 +56,14 @@ func (s *Storage) Writes() bool { return s.Path != "" || s.PostgreSQL != nil }
 // Storage returns the configuration of persistent history.
 func (f *File) Storage() Storage {
 	d := f.c.doc
-	const at, pg, prom = "storage.", "storage.postgresql.", "storage.prometheus."
-	keep := func(kind string) time.Duration { return get[time.Duration](d, at+"retention."+kind) }
-	s := Storage{
-		Metrics: keep("metrics"), Alerts: keep("alerts"), Events: keep("events"), Audit: keep("audit"), Benchmarks: keep("benchmarks"), Backups: keep("backups"),
-		Batch: int(get[int64](d, at+"batch.size")), Flush: get[time.Duration](d, at+"batch.flush_interval"),
-	}
+	s := decode[Storage](d, "storage")
 	s.Rollups = d.rollups()
-	switch {
-	case get[string](d, at+"path") != "":
-		s.Path = d.filename(at + "path")
-	case get[bool](d, at+"enabled"):
-		s.PostgreSQL = &PostgreSQL{
-			Timescale: get[string](d, at+"type") == "timescaledb",
-			Host:      get[string](d, pg+"host"), Port: int(get[int64](d, pg+"port")),
-			Database: get[string](d, pg+"database"), User: get[string](d, pg+"user"),
-			Password: get[Secret](d, pg+"password"), PasswordFile: d.filename(pg + "password_file"),
-			SSLMode: get[string](d, pg+"ssl_mode"), SSLRootCert: d.filename(pg + "ssl_root_cert"),
-			DSNFile: d.filename(pg + "dsn_file"), MaxConnections: int(get[int64](d, pg+"max_connections")),
-		}
+	if s.Path == "" && get[bool](d, "storage.enabled") {
+		s.PostgreSQL = new(decode[PostgreSQL](d, "storage.postgresql"))
+		s.PostgreSQL.Timescale = get[string](d, "storage.type") == "timescaledb"
 	}
-	if url := get[string](d, prom+"url"); url != "" {
-		s.Prometheus = &Prometheus{
-			URL: url, Tenant: get[string](d, prom+"tenant"), Username: get[string](d, prom+"username"),
-			PasswordFile: d.filename(prom + "password_file"), TokenFile: d.filename(prom + "token_file"), CAFile: d.filename(prom + "ca_file"),
-		}
+	if d.filled("storage.prometheus.url") {
+		s.Prometheus = new(decode[Prometheus](d, "storage.prometheus"))
 	}
 	return s
 }
