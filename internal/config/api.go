@@ -69,7 +69,7 @@ func (f *File) ThresholdOrigins(cluster string) map[string]Origin {
 			continue
 		}
 		for _, l := range limits {
-			origins[l.Name] = d.inherited(path + ".thresholds." + l.key).origin
+			origins[l.Name] = d.settings[d.inherited(path+".thresholds."+l.key)].origin
 		}
 	}
 	return origins

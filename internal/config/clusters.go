@@ -21,9 +21,7 @@ func (d *document) cluster(path string) Cluster {
 	if d.contradicts(path, c) {
 		return c
 	}
-	for _, f := range c.faults() {
-		d.fault(path, f)
-	}
+	d.validate(path, c)
 	d.mixed(path, c)
 	d.files(path)
 	return c
@@ -104,22 +102,22 @@ func metricsURL(e string) (string, error) {
 func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range limits {
-		if s := d.inherited(path + ".thresholds." + l.key); s.value != nil {
+		if s := d.settings[d.inherited(path+".thresholds."+l.key)]; s.value != nil {
 			t[l.Name] = l.base(number(s.value))
 		}
 	}
 	return t
 }
 
-// inherited returns the setting that applies at path. For a threshold of a cluster, flags take
-// precedence, then the cluster's own, then that of monitoring.
-func (d *document) inherited(path string) setting {
-	own, set := d.settings[path]
+// inherited returns the path of the setting that applies at path. For a threshold of a cluster,
+// flags take precedence, then the cluster's own, then that of monitoring.
+func (d *document) inherited(path string) string {
 	_, name, is := strings.Cut(path, ".thresholds.")
-	if all := d.settings["monitoring.thresholds."+name]; is && (!set || all.origin.Source > InFile) {
-		return all
+	shared := "monitoring.thresholds." + name
+	if all, ok := d.settings[shared]; is && ok && (!d.given(path) || all.origin.Source > InFile) {
+		return shared
 	}
-	return own
+	return path
 }
 
 // contradicts reports whether the cluster has a problem that would cause misleading
@@ -147,55 +145,4 @@ func (d *document) failed(path string) bool {
 		}
 	}
 	return false
-}
-
-// fault reports a problem of the cluster at path, at the place where the setting was
-// made.
-func (d *document) fault(path string, f fault) {
-	key, at := d.setAt(path, f.key)
-	other, otherAt := "", Origin{}
-	if f.other != "" {
-		other, otherAt = d.setAt(path, f.other)
-	}
-	if d.failed(key) {
-		return
-	}
-	// Blame the more specific setting: an explicit value rather than a default, a
-	// cluster's own threshold rather than that of all clusters.
-	if f.reverse != "" && otherAt.Source != Default &&
-		(at.Source == Default || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
-		key, at, other, otherAt = other, otherAt, key, at
-		f.format = f.reverse
-	}
-	if at.Source == Default {
-		at = d.sections[path]
-	}
-	name := last(other)
-	if k := byPath[other]; k != nil && k.flag != "" && at.Source > InFile {
-		name = "--" + k.flag
-	}
-	d.fail(at, key, "%s", f.message(name))
-}
-
-// setAt finds where a key of a cluster was set: in the cluster, or for all clusters.
-func (d *document) setAt(path, key string) (string, Origin) {
-	name := fileKey(key)
-	own := path + "." + name
-	at := d.inherited(own).origin
-	all := "monitoring." + name
-	if s, ok := d.settings[all]; ok && s.origin == at {
-		return all, at
-	}
-	return own, at
-}
-
-// fileKey returns a key as it is written in the file. Internally, thresholds have
-// different names, because they use base units.
-func fileKey(key string) string {
-	for _, l := range limits {
-		if "thresholds."+l.Name == key {
-			return "thresholds." + l.key
-		}
-	}
-	return key
 }

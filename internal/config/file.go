@@ -161,7 +161,7 @@ func (f *File) Values() []Value {
 	d := f.c.doc
 	var list []Value
 	d.visit(root, "", func(_ *key, path string) {
-		if s := d.inherited(path); s.value != nil {
+		if s := d.settings[d.inherited(path)]; s.value != nil {
 			list = append(list, Value{Key: path, Text: show(s.value), Origin: s.origin})
 		}
 	})

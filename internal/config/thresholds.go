@@ -1,10 +1,5 @@
 package config
 
-import (
-	"maps"
-	"slices"
-)
-
 // Threshold is a limit used by the bundled alerting rules, in base units.
 type Threshold struct {
 	Name  string // value of the label name of etcd_monitor_threshold
@@ -86,37 +81,28 @@ func (t Thresholds) Effective(voters int, known bool) []Threshold {
 	return list
 }
 
-// ordered lists pairs of thresholds. The first must not be greater than the second.
+// ordered lists pairs of thresholds, whose names are also their keys. The first must not be
+// greater than the second.
 var ordered = [][2]string{
 	{"db_quota_ratio_warning", "db_quota_ratio_critical"},
 	{"wal_fsync_p99_seconds_warning", "wal_fsync_p99_seconds_critical"},
 	{"certificate_critical_seconds", "certificate_warning_seconds"},
 }
 
-// Validate rejects unknown names and invalid values.
-func (t Thresholds) Validate() error {
-	return joinFaults(t.faults())
-}
-
-func (t Thresholds) faults() []fault {
-	var list []fault
-	known := ThresholdNames()
-	for _, name := range slices.Sorted(maps.Keys(t)) {
-		if !slices.Contains(known, name) {
-			list = append(list, fault{key: "thresholds." + name, format: "there is no such threshold"})
-		} else if v := t[name]; !(v >= 0 && v < 1e18) { // also refuses NaN
-			list = append(list, fault{key: "thresholds." + name, format: show(v) + " is not a valid threshold"})
+func (d *document) validateThresholds(path string, t Thresholds) {
+	for _, l := range limits {
+		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also refuses NaN
+			d.fault(path, fault{key: "thresholds." + l.key, format: show(v) + " is not a valid threshold"})
 		}
 	}
 	for _, p := range ordered {
 		if low, high := t.get(p[0]), t.get(p[1]); low > high {
-			list = append(list, fault{
+			d.fault(path, fault{
 				key: "thresholds." + p[0], format: show(low) + " is above %s: " + show(high), other: "thresholds." + p[1],
 				reverse: show(high) + " is below %s: " + show(low),
 			})
 		}
 	}
-	return list
 }
 
 func (t Thresholds) get(name string) float64 {

@@ -1,8 +1,7 @@
 package config
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -17,67 +16,61 @@ type fault struct {
 	reverse string
 }
 
-// Validate returns all problems of a cluster.
-func (c Cluster) Validate() error {
-	return joinFaults(c.faults())
-}
-
-func joinFaults(faults []fault) error {
-	var errs []error
-	for _, f := range faults {
-		errs = append(errs, fmt.Errorf("%s: %s", f.key, f.message(f.other)))
+// fault reports a problem of the cluster at path, at the place where the setting was
+// made.
+func (d *document) fault(path string, f fault) {
+	key, other := d.inherited(path+"."+f.key), d.inherited(path+"."+f.other)
+	if d.failed(key) {
+		return
 	}
-	return errors.Join(errs...)
-}
-
-// message formats the message, with other as the name of the other key.
-func (f fault) message(other string) string {
-	if f.other == "" {
-		return f.format
+	// Blame the more specific setting: an explicit value rather than a default, a
+	// cluster's own threshold rather than that of all clusters.
+	if f.reverse != "" && d.given(other) && (!d.given(key) || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
+		key, other, f.format = other, key, f.reverse
 	}
-	return fmt.Sprintf(f.format, other)
+	at := cmp.Or(d.settings[key].origin, d.sections[path])
+	name := last(other)
+	if k := byPath[other]; k != nil && k.flag != "" && at.Source > InFile {
+		name = "--" + k.flag
+	}
+	d.fail(at, key, "%s", strings.Replace(f.format, "%s", name, 1))
 }
 
-func (c Cluster) faults() []fault {
-	var list []fault
+// given reports whether a key has a value other than by default.
+func (d *document) given(path string) bool { return d.settings[path].origin.Source != Default }
+
+// validate checks the keys of the cluster at path against each other.
+func (d *document) validate(path string, c Cluster) {
 	if c.Name == "" {
-		list = append(list, fault{key: "name", format: "the cluster has no name"})
+		d.fault(path, fault{key: "name", format: "the cluster has no name"})
 	}
 	if len(c.Endpoints) == 0 && c.DNSSRV == "" && c.TargetsFile == "" {
-		list = append(list, fault{key: "endpoints", format: "no endpoint given"})
+		d.fault(path, fault{key: "endpoints", format: "no endpoint given"})
 	}
-	if c.DialTimeout <= 0 {
-		list = append(list, fault{key: "dial_timeout", format: "must be positive"})
-	}
-	if c.QuotaBytes < 0 {
-		list = append(list, fault{key: "db_quota_bytes", format: "must not be negative"})
-	}
-	list = append(list, c.tlsFaults()...)
-	list = append(list, c.Auth.faults()...)
-	return append(list, c.Thresholds.faults()...)
+	d.validateTLS(path, c)
+	d.validateAuth(path, c.Auth)
+	d.validateThresholds(path, c.Thresholds)
 }
 
-func (c Cluster) tlsFaults() []fault {
-	var list []fault
+func (d *document) validateTLS(path string, c Cluster) {
 	t := c.TLS
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		list = append(list, fault{key: "tls.cert_file", format: "needs %s", other: "tls.key_file"})
+		d.fault(path, fault{key: "tls.cert_file", format: "needs %s", other: "tls.key_file"})
 	case t.CertFile == "" && t.KeyFile != "":
-		list = append(list, fault{key: "tls.key_file", format: "needs %s", other: "tls.cert_file"})
+		d.fault(path, fault{key: "tls.key_file", format: "needs %s", other: "tls.cert_file"})
 	}
 	if t.InsecureSkipVerify && t.CAFile != "" {
-		list = append(list, fault{key: "tls.insecure_skip_verify", format: "cannot be combined with %s", other: "tls.ca_file"})
+		d.fault(path, fault{key: "tls.insecure_skip_verify", format: "cannot be combined with %s", other: "tls.ca_file"})
 	}
 	switch {
 	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, secure):
 	case c.DiscoverMembers: // a member with an http port for its own host advertises the https one
 	case t.CAFile != "":
-		list = append(list, fault{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
+		d.fault(path, fault{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
 	case t.CertFile != "":
-		list = append(list, fault{key: "tls.cert_file", format: "would be ignored, because all endpoints are http"})
+		d.fault(path, fault{key: "tls.cert_file", format: "would be ignored, because all endpoints are http"})
 	}
-	return list
 }
 
 // secure reports whether an endpoint uses TLS.
@@ -85,16 +78,15 @@ func secure(endpoint string) bool {
 	return strings.HasPrefix(endpoint, "https://") || strings.HasPrefix(endpoint, "unixs://")
 }
 
-func (a Auth) faults() []fault {
+func (d *document) validateAuth(path string, a Auth) {
 	switch {
 	case a.Password != "" && a.PasswordFile != "":
-		return []fault{{key: "auth.password", format: "cannot be combined with %s", other: "auth.password_file"}}
+		d.fault(path, fault{key: "auth.password", format: "cannot be combined with %s", other: "auth.password_file"})
 	case a.Username == "" && a.PasswordFile != "":
-		return []fault{{key: "auth.password_file", format: "needs %s", other: "auth.username"}}
+		d.fault(path, fault{key: "auth.password_file", format: "needs %s", other: "auth.username"})
 	case a.Username == "" && a.Password != "":
-		return []fault{{key: "auth.password", format: "needs %s", other: "auth.username"}}
+		d.fault(path, fault{key: "auth.password", format: "needs %s", other: "auth.username"})
 	case a.Username != "" && a.Password == "" && a.PasswordFile == "":
-		return []fault{{key: "auth.username", format: "needs %s", other: "auth.password_file"}}
+		d.fault(path, fault{key: "auth.username", format: "needs %s", other: "auth.password_file"})
 	}
-	return nil
 }

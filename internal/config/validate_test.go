@@ -18,6 +18,35 @@ func usable(change func(*Cluster)) Cluster {
 	return c
 }
 
+// validated returns the problems that validate finds in a cluster.
+func validated(c Cluster) error {
+	d := newDocument("")
+	if d.validate("etcd", c); len(d.problems) > 0 {
+		return Problems(d.problems)
+	}
+	return nil
+}
+
+// Values that are wrong by themselves are rejected when they are read.
+func TestValidateValues(t *testing.T) {
+	for text, wrong := range map[string][]string{
+		"etcd: {dial_timeout: 0s}":                     {"dial"},
+		"etcd: {dial_timeout: -1ns}":                   {"dial"},
+		"etcd: {db_quota_bytes: -1}":                   {"quota"},
+		"etcd: {thresholds: {max_latency_seconds: 1}}": {"max_latency_seconds: unknown key"},
+		"clusters: [{dial_timeout: 0s, db_quota_bytes: -1, tls: {key_file: k}, auth: {password: hunter2}}]": {
+			"no name", "no endpoint", "dial", "needs cert_file", "needs username", "quota",
+		},
+	} {
+		_, _, err := loadText(text)
+		for _, w := range wrong {
+			if err == nil || !strings.Contains(err.Error(), w) || strings.Contains(err.Error(), "hunter2") {
+				t.Errorf("%s: %v, want %q and no password", text, err, w)
+			}
+		}
+	}
+}
+
 func TestValidate(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -42,9 +71,6 @@ func TestValidate(t *testing.T) {
 
 		{"no name", func(c *Cluster) { c.Name = "" }, []string{"no name"}},
 		{"no endpoint", func(c *Cluster) { c.Endpoints = nil }, []string{"no endpoint"}},
-		{"no dial timeout", func(c *Cluster) { c.DialTimeout = 0 }, []string{"dial"}},
-		{"a negative dial timeout", func(c *Cluster) { c.DialTimeout = -1 }, []string{"dial"}},
-		{"a negative quota", func(c *Cluster) { c.QuotaBytes = -1 }, []string{"quota"}},
 		{"a certificate without its key", func(c *Cluster) { c.TLS.CertFile = "cert" }, []string{"needs"}},
 		{"a key without its certificate", func(c *Cluster) { c.TLS.KeyFile = "key" }, []string{"needs"}},
 		{"a CA, and no verification", func(c *Cluster) { c.TLS = TLS{CAFile: "ca", InsecureSkipVerify: true} }, []string{"cannot be combined"}},
@@ -59,13 +85,13 @@ func TestValidate(t *testing.T) {
 		{"a bad threshold", func(c *Cluster) { c.Thresholds["watchers"] = -1 }, []string{"watchers"}},
 		{
 			"everything at once", func(c *Cluster) {
-				*c = Cluster{QuotaBytes: -1, TLS: TLS{KeyFile: "k"}, Auth: Auth{Password: "hunter2"}}
+				*c = Cluster{TLS: TLS{KeyFile: "k"}, Auth: Auth{Password: "hunter2"}}
 			},
-			[]string{"no name", "no endpoint", "dial", "needs", "needs", "quota"},
+			[]string{"no name", "no endpoint", "needs", "needs"},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			err := usable(tt.change).Validate()
+			err := validated(usable(tt.change))
 			if err == nil != (len(tt.wrong) == 0) {
 				t.Fatalf("Validate: %v", err)
 			}
@@ -93,7 +119,6 @@ func TestThresholdsValidate(t *testing.T) {
 		{"one without a default", Thresholds{"memory_bytes": 1 << 30}, ""},
 		{"warning and critical are the same", Thresholds{"db_quota_ratio_warning": 0.95}, ""},
 
-		{"an unknown one", Thresholds{"max_latency_ms": 100}, "max_latency_ms"},
 		{"negative", Thresholds{"leases": -1}, "leases"},
 		{"not a number", Thresholds{"leases": math.NaN()}, "leases"},
 		{"infinite", Thresholds{"leases": math.Inf(1)}, "leases"},
@@ -104,7 +129,7 @@ func TestThresholdsValidate(t *testing.T) {
 		{"the nearer expiry is the worse one", Thresholds{"certificate_warning_seconds": 60, "certificate_critical_seconds": 3600}, "certificate_warning_seconds"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			err := tt.given.Validate()
+			err := validated(usable(func(c *Cluster) { c.Thresholds = tt.given }))
 			if err == nil != (tt.wrong == "") {
 				t.Fatalf("Validate: %v", err)
 			}
