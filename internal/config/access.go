@@ -45,30 +45,20 @@ func (d *document) access(at Origin, key, name string, secret bool) {
 // to the first secret in it, if there is one.
 func (d *document) ownAccess() {
 	at, key := Origin{Source: InFile, Name: d.file, Line: 1, Column: 1}, ""
-	secrets := d.ownSecrets()
-	if len(secrets) > 0 {
-		key = secrets[0]
-		at = d.settings[key].origin
-	}
-	d.access(at, key, d.file, len(secrets) > 0)
-}
-
-// ownSecrets lists the keys whose secrets are in the file itself, in documentation
-// order. Placeholders from the examples do not count.
-func (d *document) ownSecrets() []string {
-	var found []string
-	d.visit(root, "", func(_ *key, path string) {
-		s := d.settings[path]
-		secrets, _ := s.value.(map[string]Secret)
-		values := slices.Collect(maps.Values(secrets))
-		if one, ok := s.value.(Secret); ok {
-			values = []Secret{one}
-		}
-		if s.origin.Source == InFile && slices.ContainsFunc(values, func(v Secret) bool {
-			return v != "" && !slices.Contains(examples, v.Reveal())
-		}) {
-			found = append(found, path)
+	d.visit(root, "", func(path string) {
+		if s := d.settings[path]; key == "" && s.origin.Source == InFile && hasSecret(s.value) {
+			at, key = s.origin, path
 		}
 	})
-	return found
+	d.access(at, key, d.file, key != "")
+}
+
+// hasSecret reports whether a value is a secret, or a mapping with one. Placeholders from the
+// examples do not count.
+func hasSecret(v any) bool {
+	if secrets, ok := v.(map[string]Secret); ok {
+		return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(s Secret) bool { return hasSecret(s) })
+	}
+	s, _ := v.(Secret)
+	return s != "" && !slices.Contains(examples, s.Reveal())
 }

@@ -92,7 +92,7 @@ func oneOf(words ...string) check {
 		if slices.Contains(words, v.(string)) {
 			return nil
 		}
-		return fmt.Errorf("is not one of %s%s", strings.Join(words, ", "), didYouMean(v.(string), words))
+		return fmt.Errorf("is not one of %s%s", strings.Join(words, ", "), didYouMean(Nearest(v.(string), words)))
 	}
 }
 

@@ -139,10 +139,5 @@ func (d *document) contradicts(path string, c Cluster) bool {
 
 // failed reports whether there is a problem at path or below it.
 func (d *document) failed(path string) bool {
-	for i := range d.problems {
-		if strings.HasPrefix(d.problems[i].Key, path) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.problems, func(p Problem) bool { return strings.HasPrefix(p.Key, path) })
 }

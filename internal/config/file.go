@@ -160,7 +160,7 @@ type Value struct {
 func (f *File) Values() []Value {
 	d := f.c.doc
 	var list []Value
-	d.visit(root, "", func(_ *key, path string) {
+	d.visit(root, "", func(path string) {
 		if s := d.settings[d.inherited(path)]; s.value != nil {
 			list = append(list, Value{Key: path, Text: show(s.value), Origin: s.origin})
 		}
@@ -169,9 +169,9 @@ func (f *File) Values() []Value {
 }
 
 // visit calls do for every value below n, which is located at path.
-func (d *document) visit(n *node, path string, do func(k *key, path string)) {
+func (d *document) visit(n *node, path string, do func(path string)) {
 	if n.leaf() {
-		do(n.key, path)
+		do(path)
 		return
 	}
 	places := []string{path}

@@ -101,7 +101,7 @@ func (d *document) etcdctl(k *key, o Overrides) (text, name string) {
 	case "etcd.auth.username":
 		text = user
 	case "etcd.auth.password":
-		_, from := d.outside(keys[slices.IndexFunc(keys, func(k *key) bool { return k.path == "etcd.auth.username" })], o)
+		_, from := d.outside(byPath["etcd.auth.username"], o)
 		if both && from.Source == Etcdctl {
 			return password, "ETCDCTL_USER"
 		}

@@ -2,13 +2,12 @@ package config
 
 import "strconv"
 
-// didYouMean returns a suggestion in parentheses, or "" if no word is similar.
-func didYouMean(s string, words []string) string {
-	best := Nearest(s, words)
-	if best == "" {
+// didYouMean returns a suggestion in parentheses, or "" if there is no word to suggest.
+func didYouMean(word string) string {
+	if word == "" {
 		return ""
 	}
-	return " (did you mean " + strconv.Quote(best) + "?)"
+	return " (did you mean " + strconv.Quote(word) + "?)"
 }
 
 // Nearest returns the word that is most similar to s, or "" if none is similar enough.

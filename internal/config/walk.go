@@ -117,7 +117,7 @@ func (d *document) section(n *yaml.Node, s *node, path string) {
 		case child != nil:
 			d.walk(v, child, full, at)
 		default:
-			d.fail(at, printable(full), "unknown key%s", d.suggest(k.Value, s))
+			d.fail(at, printable(full), "unknown key%s", didYouMean(d.suggest(k.Value, s)))
 		}
 	}
 }

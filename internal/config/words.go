@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -100,18 +101,16 @@ func (d *document) suggest(name string, s *node) string {
 			continue
 		}
 		if below, ok := strings.CutPrefix(k.path, prefix); ok {
-			return " (did you mean " + strconv.Quote(below) + "?)"
+			return below
 		}
-		if elsewhere == "" {
-			elsewhere = " (did you mean " + strconv.Quote(k.path) + "?)"
-		}
+		elsewhere = cmp.Or(elsewhere, k.path)
 	}
-	if hint := didYouMean(name, s.order); hint != "" {
-		return hint
+	if similar := Nearest(name, s.order); similar != "" {
+		return similar
 	}
 	for _, k := range s.order {
 		if len(name) > 2 && strings.HasPrefix(k, name) {
-			return " (did you mean " + strconv.Quote(k) + "?)"
+			return k
 		}
 	}
 	return elsewhere
