@@ -1,11 +1,10 @@
 package rules
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
+	"math"
 	"slices"
 	"strconv"
 
@@ -50,25 +49,18 @@ func (c *checker) documents() []*yaml.Node {
 		c.fail(nil, "", "%s", textfile.Reason(err))
 		return nil
 	}
-	loader, err := yaml.NewLoader(bytes.NewReader(data))
+	all, err := config.Documents(data, math.MaxInt)
 	if err != nil {
-		c.fail(nil, "", "%s", err)
+		c.broken(data, err)
 		return nil
 	}
 	var docs []*yaml.Node
-	for {
-		var doc yaml.Node
-		switch err := loader.Load(&doc); {
-		case errors.Is(err, io.EOF):
-			return docs
-		case err != nil:
-			c.broken(data, err)
-			return nil
-		}
+	for _, doc := range all {
 		if len(doc.Content) > 0 && doc.Content[0].Tag != "!!null" {
 			docs = append(docs, doc.Content[0])
 		}
 	}
+	return docs
 }
 
 // sound reports whether a node is a mapping. It records keys that occur twice, and

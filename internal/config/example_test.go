@@ -52,7 +52,7 @@ func TestExampleHasEveryKey(t *testing.T) {
 	// The head shows command lines, which are not YAML.
 	_, text, _ = strings.Cut(text, "\n\n")
 	found := map[string]bool{}
-	docs, err := documents([]byte(text))
+	docs, err := Documents([]byte(text), 2)
 	if err != nil || len(docs) != 1 {
 		t.Fatalf("%d documents, %v", len(docs), err)
 	}

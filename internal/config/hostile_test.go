@@ -224,7 +224,7 @@ func FuzzLoad(f *testing.F) {
 				lines = append(lines, v.Text)
 			}
 		}
-		docs, _ := documents(data)
+		docs, _ := Documents(data, 2)
 		if len(docs) == 0 || len(docs[0].Content) == 0 {
 			return
 		}

@@ -46,7 +46,8 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	if n := entries(data); n > maxNodes {
 		return fail(0, 0, "%d entries: a configuration cannot have more than %d", n, maxNodes)
 	}
-	docs, err := documents(data)
+	// Two documents are enough to detect that there is more than one.
+	docs, err := Documents(data, 2, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	var bad *yaml.LoadError
 	switch {
 	case errors.As(err, &bad):
@@ -114,15 +115,14 @@ func FindMisprint(text []byte) error {
 	return nil
 }
 
-// documents reads at most two documents, which is enough to detect that there is more than
-// one.
-func documents(data []byte) ([]*yaml.Node, error) {
-	loader, err := yaml.NewLoader(bytes.NewReader(data), yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+// Documents parses the documents of a YAML text, but no more than most.
+func Documents(data []byte, most int, options ...yaml.Option) ([]*yaml.Node, error) {
+	loader, err := yaml.NewLoader(bytes.NewReader(data), options...)
 	if err != nil {
 		return nil, err
 	}
 	var docs []*yaml.Node
-	for len(docs) < 2 {
+	for len(docs) < most {
 		var doc yaml.Node
 		err := loader.Load(&doc)
 		if errors.Is(err, io.EOF) {
