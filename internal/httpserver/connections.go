@@ -84,23 +84,19 @@ func (c *connections) victim(newest net.Conn) net.Conn {
 			clients[share(k)]++
 		}
 	}
+	before := func(a, b *connection) bool {
+		switch {
+		case a.idle(now) != b.idle(now):
+			return a.idle(now)
+		case a.idle(now):
+			return a.since.Before(b.since)
+		}
+		return cmp.Or(halves[a.vital]-halves[b.vital], clients[share(a)]-clients[share(b)], b.since.Compare(a.since)) > 0
+	}
 	var found net.Conn
 	var worst *connection
 	for conn, k := range c.all {
-		if conn == newest {
-			continue
-		}
-		if worst == nil {
-			found, worst = conn, k
-			continue
-		}
-		order := 0
-		if idle := k.idle(now); idle != worst.idle(now) {
-			order = map[bool]int{true: -1, false: 1}[idle]
-		} else if !idle {
-			order = cmp.Or(cmp.Compare(halves[worst.vital], halves[k.vital]), cmp.Compare(clients[share(worst)], clients[share(k)]))
-		}
-		if cmp.Or(order, k.since.Compare(worst.since)) < 0 {
+		if conn != newest && (worst == nil || before(k, worst)) {
 			found, worst = conn, k
 		}
 	}
