@@ -40,7 +40,7 @@ type bounded struct {
 func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := b.next.RoundTrip(r)
 	if err == nil {
-		resp.Body = &body{ReadCloser: resp.Body, left: b.most, most: b.most}
+		resp.Body = body{http.MaxBytesReader(nil, resp.Body, b.most)}
 	}
 	return resp, err
 }
@@ -52,18 +52,14 @@ func (b bounded) CloseIdleConnections() {
 	}
 }
 
-type body struct {
-	io.ReadCloser
-	left, most int64
-}
+// body rewords the error of http.MaxBytesReader, which speaks of a request.
+type body struct{ io.ReadCloser }
 
 // Read implements io.Reader.
-func (b *body) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.left+1)])
-	if int64(n) > b.left {
-		n, b.left = int(b.left), 0
-		return n, fmt.Errorf("the response has more than %d bytes", b.most)
+func (b body) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		err = fmt.Errorf("the response has more than %d bytes", tooLarge.Limit)
 	}
-	b.left -= int64(n)
 	return n, err
 }
