@@ -163,7 +163,7 @@ func sameAddress(canonical string) string {
 		return address
 	}
 	host = strings.TrimSuffix(host, ".")
-	if host == "127.0.0.1" || host == "::1" {
+	if localHost(host) {
 		host = "localhost"
 	}
 	return net.JoinHostPort(host, port)

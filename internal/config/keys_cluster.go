@@ -37,10 +37,7 @@ var clusterKeys = []key{
 // ownThresholds are the thresholds of a single cluster. They have no defaults of their
 // own and no flags, because a threshold flag applies to all clusters.
 func ownThresholds() []key {
-	rows := thresholdKeys()
-	for i := range rows {
-		rows[i].def, rows[i].flag = "", ""
-		rows[i].derived = "as in `monitoring.thresholds`"
-	}
-	return rows
+	return mapped(limits, func(l limit) key {
+		return key{path: l.key, kind: l.kind, derived: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
+	})
 }
