@@ -72,12 +72,12 @@ func (p protection) and(q protection) protection {
 // newGuard checks the file at path and remembers what it requires.
 func newGuard(path string, log *slog.Logger) (*guard, error) {
 	file := &configFile{path: path}
-	if err := file.check(); err != nil {
-		return nil, err
-	}
 	c, err := file.read()
 	if err != nil {
 		return nil, err
+	}
+	if err := checkConfig(c); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %w", path, err)
 	}
 	if err := file.checkPurpose(); err != nil {
 		return nil, err

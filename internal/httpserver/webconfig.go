@@ -55,25 +55,19 @@ func (f *configFile) read() (*web.Config, error) {
 	return c, nil
 }
 
-// check rejects a file that web.Validate rejects, except that certificates and keys may be
+// checkConfig rejects what web.Validate rejects, except that certificates and keys may be
 // saved by any editor.
-func (f *configFile) check() error {
-	c, err := f.read()
-	if err != nil {
-		return err
-	}
+func checkConfig(c *web.Config) error {
 	for name, hash := range c.Users {
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil {
-			return fmt.Errorf("web configuration %s: the password of the user %q: %w", f.path, name, err)
+			return fmt.Errorf("the password of the user %q: %w", name, err)
 		}
 	}
 	if !c.TLSConfig.IsEnabled() {
 		return nil
 	}
-	if _, err := tlsConfig(c.TLSConfig); err != nil {
-		return fmt.Errorf("web configuration %s: %w", f.path, err)
-	}
-	return nil
+	_, err := tlsConfig(c.TLSConfig)
+	return err
 }
 
 // tlsConfig returns TLS settings with what their files contain now. The toolkit would skip
