@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"runtime/metrics"
 	"sync"
@@ -91,5 +92,26 @@ func (f *Fleet) AwaitTurns(ctx context.Context) {
 	defer release()
 	for _, m := range monitors {
 		m.admitted(ctx)
+	}
+}
+
+// turnLimit bounds the wait for a cluster that a reload has replaced together with hundreds of others.
+const turnLimit = 5 * time.Minute
+
+// AwaitView returns a new View of a cluster from view, which is like Fleet.View. One whose turn has
+// not come says nothing about the cluster, so it is asked again.
+func AwaitView(ctx context.Context, view func(context.Context, string) (View, error), name string) (View, error) {
+	ctx, cancel := context.WithTimeout(ctx, turnLimit)
+	defer cancel()
+	for {
+		once, cancel := context.WithTimeout(ctx, observeLimit)
+		v, err := view(once, name)
+		cancel()
+		if err != nil || !v.Verdict.Start.IsZero() {
+			return v, err
+		}
+		if !etcd.Sleep(ctx, time.Second) {
+			return v, fmt.Errorf("the cluster could not be observed: %w", ctx.Err())
+		}
 	}
 }

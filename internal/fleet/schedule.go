@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// observeLimit bounds a scheduled round. It matches the time that a scrape
-	// has with Prometheus' default timeout.
+	// observeLimit bounds a round of our own. It matches the time that a scrape has with
+	// Prometheus' default timeout. It takes five seconds to notice that a quorum is lost.
 	observeLimit = 9 * time.Second
 	// overdueLimit bounds scheduled rounds while the quorum is overdue, and is
 	// also the interval between them. It is long enough for a failed read to

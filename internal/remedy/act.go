@@ -108,36 +108,9 @@ func (w *Watcher) start(ctx context.Context, p *Proposal, by string, o ops.Opera
 	return ops.Job{}, fleet.ErrUnknownCluster
 }
 
-// lookLimit bounds an observation under the lock. It takes five seconds to notice that a quorum
-// is lost.
-const lookLimit = 9 * time.Second
-
-// turnLimit bounds the wait for a cluster that a reload has replaced together with hundreds of others.
-const turnLimit = 5 * time.Minute
-
-// observe returns a new view of a cluster. One whose turn has not come says nothing about its
-// problem, so it is asked again.
-func (w *Watcher) observe(ctx context.Context, cluster string) (fleet.View, error) {
-	ctx, cancel := context.WithTimeout(ctx, turnLimit)
-	defer cancel()
-	for {
-		once, cancel := context.WithTimeout(ctx, lookLimit)
-		view, err := w.View(once, cluster)
-		cancel()
-		if err != nil || !view.Verdict.Start.IsZero() {
-			return view, err
-		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-			return view, fmt.Errorf("the cluster could not be observed: %w", ctx.Err())
-		}
-	}
-}
-
 // wanted decides again, under the lock: the cluster, the settings and the time may have changed.
 func (w *Watcher) wanted(ctx context.Context, p *Proposal) error {
-	view, err := w.observe(ctx, p.Cluster)
+	view, err := fleet.AwaitView(ctx, w.View, p.Cluster)
 	if err != nil {
 		return err
 	}
@@ -169,7 +142,7 @@ func (s *Settings) mayAct(at place, labels map[string]string) bool {
 
 // helped returns the figures afterwards, and an error if the problem is still there.
 func (w *Watcher) helped(ctx context.Context, p *Proposal) ([]Figure, error) {
-	view, err := w.observe(context.WithoutCancel(ctx), p.Cluster)
+	view, err := fleet.AwaitView(context.WithoutCancel(ctx), w.View, p.Cluster)
 	if err != nil {
 		return nil, err
 	}
