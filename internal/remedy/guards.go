@@ -14,78 +14,63 @@ import (
 // calm is how long the leadership must not have changed.
 const calm = 5 * time.Minute
 
-// guards are what no policy can loosen. Each returns why nothing must be done by itself
-// now, or "". What package ops refuses is not done either: among others, that is every
-// change while another operation is running, or without a confirmed member list.
-var guards = []func(*Case, *ops.Facts, action) string{
-	func(_ *Case, f *ops.Facts, _ action) string { // also while members are being added
-		if list := f.Troubles(); len(list) > 0 {
-			return "not every member is healthy: " + list[0]
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, _ action) string {
-		if t := c.View.Verdict.FailureTolerance; !t.OK || t.V < 1 {
-			return "the cluster cannot lose a member"
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, _ action) string {
-		if since := c.View.Track.LeaderSince; since.OK && c.Now.Sub(since.V) < calm {
-			return "the leader changed less than " + calm.String() + " ago"
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, _ action) string { return upgrading(c.View.Verdict.Members) },
-	func(_ *Case, f *ops.Facts, _ action) string {
-		for i := range f.Members {
-			if f.Digests[f.Members[i].ID].Value("active_snapshots").V > 0 {
-				return "a backup is being taken from " + f.Members[i].Label
-			}
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, _ action) string {
-		if c.View.Hash != nil && c.View.Hash.Mismatch.V {
-			return "the members have different data"
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, a action) string {
-		for i := range c.View.Verdict.Members {
-			m := &c.View.Verdict.Members[i]
-			if !a.defragments || m.Status == nil {
-				continue
-			}
-			if risk := diagnose.DefragmentationRisk(m.Status.Version); risk != "" {
-				return fmt.Sprintf("%s runs etcd %s: %s", m.Label, cmp.Or(cluster.SafeLabel(m.Status.Version), "of an unknown version"), risk)
-			}
-		}
-		return ""
-	},
-	func(c *Case, _ *ops.Facts, a action) string {
-		if !a.final {
-			return ""
-		}
-		return unproven(c)
-	},
-	func(c *Case, _ *ops.Facts, _ action) string {
-		if !c.Policy.Hours.Contains(c.Now) {
-			return fmt.Sprintf("it is %s, outside the hours of the policy, %s", c.Now.Format("15:04"), c.Policy.Hours)
-		}
-		return ""
-	},
-}
-
-// held returns why nothing must be done now.
+// held returns why nothing must be done by itself now. No policy can loosen these guards. What
+// package ops refuses is not done either: among others, that is every change while another
+// operation is running, or without a confirmed member list.
 func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
 	list := slices.Clone(plan.Refusals)
-	for _, objects := range guards {
-		if why := objects(c, f, a); why != "" {
+	hold := func(why string) {
+		if why != "" {
 			list = append(list, why)
 		}
 	}
+	if troubles := f.Troubles(); len(troubles) > 0 { // also while members are being added
+		hold("not every member is healthy: " + troubles[0])
+	}
+	if t := c.View.Verdict.FailureTolerance; !t.OK || t.V < 1 {
+		hold("the cluster cannot lose a member")
+	}
+	if since := c.View.Track.LeaderSince; since.OK && c.Now.Sub(since.V) < calm {
+		hold("the leader changed less than " + calm.String() + " ago")
+	}
+	hold(upgrading(c.View.Verdict.Members))
+	hold(backingUp(f))
+	if c.View.Hash != nil && c.View.Hash.Mismatch.V {
+		hold("the members have different data")
+	}
+	if a.defragments {
+		hold(risky(c.View.Verdict.Members))
+	}
+	if a.final {
+		hold(unproven(c))
+	}
+	if !c.Policy.Hours.Contains(c.Now) {
+		hold(fmt.Sprintf("it is %s, outside the hours of the policy, %s", c.Now.Format("15:04"), c.Policy.Hours))
+	}
 	return list
+}
+
+// backingUp returns from which member a backup is being taken, or "".
+func backingUp(f *ops.Facts) string {
+	for _, m := range f.Members {
+		if f.Digests[m.ID].Value("active_snapshots").V > 0 {
+			return "a backup is being taken from " + m.Label
+		}
+	}
+	return ""
+}
+
+// risky returns why the version of a member makes a defragmentation unsafe, or "".
+func risky(members []cluster.Member) string {
+	for _, m := range members {
+		if m.Status == nil {
+			continue
+		}
+		if risk := diagnose.DefragmentationRisk(m.Status.Version); risk != "" {
+			return fmt.Sprintf("%s runs etcd %s: %s", m.Label, cmp.Or(cluster.SafeLabel(m.Status.Version), "of an unknown version"), risk)
+		}
+	}
+	return ""
 }
 
 // upgrading returns whether members run different versions, or may be downgraded.
