@@ -8,18 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
-
-// Jobs plans and runs operations. *ops.Jobs implements it.
-type Jobs interface {
-	Plan(ctx context.Context, c config.Cluster, by string, o ops.Operation) (ops.Job, error)
-	StartThen(c config.Cluster, id, by string, then func(error)) (ops.Job, error)
-	Cancel(id string) bool
-}
 
 // place is a policy on a cluster.
 type place struct{ cluster, policy string }

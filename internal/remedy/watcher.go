@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -22,7 +23,7 @@ type Options struct {
 	// The other ones are for policies that may act. View observes a cluster now.
 	View     func(ctx context.Context, cluster string) (fleet.View, error)
 	Clusters func() []config.Cluster
-	Jobs     Jobs
+	Jobs     *ops.Jobs
 	Audit    func(store.Change)
 }
 
