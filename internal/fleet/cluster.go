@@ -40,7 +40,10 @@ type monitor struct {
 	recent    recent
 	problems  problems
 
-	users sync.WaitGroup // callers that are using the monitor
+	users sync.WaitGroup // callers that are using the monitor, and its background work
+
+	stop  context.CancelFunc // ends the background work; nil before start. Fleet.mu guards it and ended.
+	ended chan struct{}      // closed when that work has ended
 
 	queued  atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
 	retired atomic.Bool                   // no longer configured

@@ -98,15 +98,8 @@ type Fleet struct {
 	mu       sync.RWMutex // guards the fields below
 	monitors []*monitor
 	watch    Watch
-	loops    map[*monitor]*loop // running loops
 	started  bool
 	stopped  bool
-}
-
-// loop is the background work of one monitor.
-type loop struct {
-	stop context.CancelFunc
-	done chan struct{}
 }
 
 // New returns a Fleet without clusters.
@@ -118,7 +111,7 @@ func New(o Options) *Fleet {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
 		opts: o, slots: make(chan struct{}, maxFetches), refills: make(chan struct{}, maxRefills),
-		base: ctx, cancel: cancel, loops: map[*monitor]*loop{},
+		base: ctx, cancel: cancel,
 	}
 }
 
@@ -148,19 +141,21 @@ func (f *Fleet) Start() {
 			<-f.refills
 		}
 	})
-	f.startLoops(nil)
+	for _, m := range f.monitors {
+		m.start(f.watch)
+	}
 }
 
 // Stop ends all work and closes all connections. It waits for that, and for
 // callers that are still using a cluster. A Fleet cannot be restarted.
 func (f *Fleet) Stop() {
 	f.mu.Lock()
-	monitors, loops := f.monitors, f.loops
-	f.monitors, f.loops, f.stopped = nil, nil, true
+	monitors := f.monitors
+	f.monitors, f.stopped = nil, true
 	f.mu.Unlock()
 	f.cancel()
 	for _, m := range monitors {
-		f.retire(m, loops[m])
+		f.retire(m)
 	}
 	f.work.Wait()
 }
@@ -415,34 +410,31 @@ func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
 		m.apply(s.Clusters[i], s)
 	}
 	otherSchedule := !reflect.DeepEqual(f.watch, s.Watch)
-	previous := f.monitors
-	f.monitors, f.watch = next, s.Watch
-	ending := map[*monitor]*loop{}
-	for _, m := range previous {
-		l := f.loops[m]
-		if l != nil && (otherSchedule || !kept[m]) {
-			l.stop()
-			ending[m] = l
-			delete(f.loops, m)
-		}
+	for _, m := range f.monitors {
 		if !kept[m] {
-			f.retire(m, l)
+			f.retire(m)
 		}
 	}
-	if f.started {
-		f.introduce(fresh, func() {})
-		f.startLoops(ending)
+	f.monitors, f.watch = next, s.Watch
+	if !f.started {
+		return true
+	}
+	f.introduce(fresh, func() {})
+	for _, m := range next {
+		if m.stop == nil || otherSchedule {
+			m.start(s.Watch)
+		}
 	}
 	return true
 }
 
-// retire closes a monitor once its loop has ended and its last user is done.
-func (f *Fleet) retire(m *monitor, l *loop) {
+// retire ends the background work of a monitor, and closes it once its last user is done.
+func (f *Fleet) retire(m *monitor) {
 	m.retired.Store(true)
+	if m.stop != nil {
+		m.stop()
+	}
 	f.work.Go(func() {
-		if l != nil {
-			<-l.done
-		}
 		m.users.Wait()
 		m.close()
 		now, release := f.named(m.name)
@@ -460,25 +452,4 @@ func (f *Fleet) retire(m *monitor, l *loop) {
 			}
 		}
 	})
-}
-
-// startLoops starts the missing loops. A monitor whose previous loop is still
-// ending starts its new one after that.
-func (f *Fleet) startLoops(ending map[*monitor]*loop) {
-	for _, m := range f.monitors {
-		if f.loops[m] != nil {
-			continue
-		}
-		ctx, stop := context.WithCancel(f.base)
-		l := &loop{stop: stop, done: make(chan struct{})}
-		f.loops[m] = l
-		before, watch := ending[m], f.watch
-		go func() { // retire or the monitor's next loop waits for done
-			defer close(l.done)
-			if before != nil {
-				<-before.done
-			}
-			m.run(ctx, watch)
-		}()
-	}
 }

@@ -32,6 +32,23 @@ const (
 	maxRefills = 2
 )
 
+// start begins the background work. Work on an earlier schedule ends first. The caller holds Fleet.mu.
+func (m *monitor) start(w Watch) {
+	if m.stop != nil {
+		m.stop()
+	}
+	ctx, stop := context.WithCancel(m.base)
+	before, ended := m.ended, make(chan struct{})
+	m.stop, m.ended = stop, ended
+	m.users.Go(func() {
+		defer close(ended)
+		if before != nil {
+			<-before
+		}
+		m.run(ctx, w)
+	})
+}
+
 // run monitors the cluster until ctx ends. It starts a round at its turn, whenever there was
 // none for HealthInterval, and for the history point of every MetricsInterval. As
 // often, it takes latency samples and reads the digests. If configured, it also
