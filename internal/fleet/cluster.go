@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -132,6 +131,15 @@ func (m *monitor) settings() (config.Cluster, Watch) {
 	return m.cfg, m.watch
 }
 
+// config returns the current configuration, with the endpoints that were discovered.
+func (m *monitor) config() config.Cluster {
+	cfg, _ := m.settings()
+	if m.discovery != nil {
+		cfg.Endpoints = m.discovery.last()
+	}
+	return cfg
+}
+
 // observe waits for a round that starts after the call. If ctx ends first, it
 // returns a verdict on the answers so far. Start is zero if it is not the cluster's turn yet.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
@@ -148,8 +156,7 @@ func (m *monitor) record(r observe.Round) {
 	v := r.Verdict
 	m.recording.Lock()
 	defer m.recording.Unlock()
-	cfg, _ := m.settings()
-	t := transition{after: v, answers: r.Answers, endpoints: m.discovery.count(cfg), known: m.known}
+	t := transition{after: v, answers: r.Answers, endpoints: len(m.config().Endpoints), known: m.known}
 	t.before, _ = m.store.Latest()
 	t.changes = m.store.Record(v)
 	t.quorum = m.quorum.record(v)
@@ -182,10 +189,6 @@ func (m *monitor) Fail(member cluster.ID, op string, reason cluster.Reason) {
 	if label, ok := m.labels.of(member); ok {
 		m.sink.Fail(m.name, label, op, reason)
 	}
-}
-
-func (m *monitor) openMetrics(ctx context.Context, member cluster.ID) (io.ReadCloser, error) {
-	return m.follow().Open(ctx, member)
 }
 
 // view combines a verdict with everything else that is known of the cluster.

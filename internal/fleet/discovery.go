@@ -115,11 +115,3 @@ func (d *discovery) last() []string {
 	defer d.mu.Unlock()
 	return d.endpoints
 }
-
-// count returns how many endpoints the cluster has.
-func (d *discovery) count(c config.Cluster) int {
-	if d == nil {
-		return len(c.Endpoints)
-	}
-	return len(d.last())
-}

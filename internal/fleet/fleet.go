@@ -165,28 +165,13 @@ func (f *Fleet) Ready() bool { return f.ready.Load() }
 
 // Names returns the names of the configured clusters, in their order.
 func (f *Fleet) Names() []string {
-	monitors, release := f.acquire()
-	defer release()
-	names := make([]string, len(monitors))
-	for i, m := range monitors {
-		names[i] = m.name
-	}
-	return names
+	return fromAll(f, func(m *monitor) string { return m.name })
 }
 
 // Configs returns the current configuration of each cluster. If its endpoints are
 // discovered, they are filled in.
 func (f *Fleet) Configs() []config.Cluster {
-	monitors, release := f.acquire()
-	defer release()
-	all := make([]config.Cluster, len(monitors))
-	for i, m := range monitors {
-		all[i], _ = m.settings()
-		if m.discovery != nil {
-			all[i].Endpoints = m.discovery.last()
-		}
-	}
-	return all
+	return fromAll(f, (*monitor).config)
 }
 
 // Views returns all clusters, each from a round that starts after the call. The
@@ -215,6 +200,17 @@ func from[T any](f *Fleet, name string, ask func(*monitor) T) (answer T, err err
 		return answer, ErrUnknownCluster
 	}
 	return ask(m), nil
+}
+
+// fromAll returns what each cluster answers, one after the other.
+func fromAll[T any](f *Fleet, ask func(*monitor) T) []T {
+	monitors, release := f.acquire()
+	defer release()
+	answers := make([]T, len(monitors))
+	for i, m := range monitors {
+		answers[i] = ask(m)
+	}
+	return answers
 }
 
 // labelNames returns the names of the labels that the configuration adds to any
@@ -270,14 +266,10 @@ func (f *Fleet) CompareHashes(ctx context.Context, name string) error {
 
 // Latest returns all clusters as of their last rounds. It makes no calls to etcd.
 func (f *Fleet) Latest() []View {
-	monitors, release := f.acquire()
-	defer release()
-	views := make([]View, len(monitors))
-	for i, m := range monitors {
+	return fromAll(f, func(m *monitor) View {
 		v, _ := m.store.Latest()
-		views[i] = m.view(v)
-	}
-	return views
+		return m.view(v)
+	})
 }
 
 // MemberMetrics opens the metrics that a member itself exposes, in the text
@@ -285,20 +277,19 @@ func (f *Fleet) Latest() []View {
 // ErrUnknownMember says why the metrics could not be read.
 func (f *Fleet) MemberMetrics(ctx context.Context, name string, member cluster.ID) (io.ReadCloser, error) {
 	m, release := f.named(name)
+	defer release()
 	if m == nil {
-		release()
 		return nil, ErrUnknownCluster
 	}
 	if _, ok := m.labels.of(member); !ok {
-		release()
 		return nil, ErrUnknownMember
 	}
-	body, err := m.openMetrics(ctx, member)
+	body, err := m.follow().Open(ctx, member)
 	if err != nil {
-		release()
 		return nil, err
 	}
-	return &held{ReadCloser: body, release: sync.OnceFunc(release)}, nil
+	m.users.Add(1)
+	return &held{ReadCloser: body, release: sync.OnceFunc(m.users.Done)}, nil
 }
 
 // held keeps a monitor open until its reader is closed.
