@@ -108,7 +108,7 @@ func (t transition) events() []event {
 	case t.late():
 		events = t.quorumEvents()
 	case t.before.Start.IsZero():
-		events = slices.Concat(t.first(), t.stateEvents(), t.quorumEvents())
+		events = slices.Concat(t.first(), t.endpointEvents(), t.stateEvents(), t.quorumEvents())
 	default:
 		events = slices.Concat(t.clusterEvents(), t.changeEvents(), t.stateEvents(), t.quorumEvents(), t.endpointEvents())
 	}
@@ -148,29 +148,26 @@ func fold(events []event) []event {
 	return kept
 }
 
-// first returns the events of the first round.
+// first returns how the first round finds the cluster.
 func (t transition) first() []event {
-	var events []event
-	switch v := t.after; {
-	case !v.Up:
-		events = append(events, t.unreachable())
-	case len(v.Members) > 0: // otherwise etcd rejects our requests
-		leader, version := labelOf(v, v.Leader.Leader), versionOf(v)
-		message := fmt.Sprintf("Connected: %s", cluster.Count(len(v.Members), "member"))
-		if leader != "" {
-			message += ", " + leader + " leads"
-		}
-		if version != "" {
-			message += ", version " + version
-		}
-		events = append(events, newEvent(store.ClusterConnected, "", message,
-			slog.Int("members", len(v.Members)), slog.Int("voters", v.Voters.V), slog.Bool("quorum", v.HasQuorum.V),
-			slog.String("leader", leader), slog.String("version", version)))
+	v := t.after
+	if !v.Up {
+		return []event{t.unreachable()}
 	}
-	for _, f := range t.after.Failed {
-		events = append(events, endpointFailed(f))
+	if len(v.Members) == 0 { // etcd rejects our requests
+		return nil
 	}
-	return events
+	leader, version := t.label(v.Leader.Leader), versionOf(v)
+	message := "Connected: " + cluster.Count(len(v.Members), "member")
+	if leader != "" {
+		message += ", " + leader + " leads"
+	}
+	if version != "" {
+		message += ", version " + version
+	}
+	return []event{newEvent(store.ClusterConnected, "", message,
+		slog.Int("members", len(v.Members)), slog.Int("voters", v.Voters.V), slog.Bool("quorum", v.HasQuorum.V),
+		slog.String("leader", leader), slog.String("version", version))}
 }
 
 func (t transition) unreachable() event {
@@ -277,26 +274,16 @@ func (t transition) quorumEvents() []event {
 	return []event{newEvent(kind, "", message, slog.Int("voters", v.Voters.V), slog.Int("voters_up", v.VotersUp.V))}
 }
 
-// label returns the current label of a member, or its last one if it is gone.
+// label returns the current label of a member, or its last one if it is gone. It
+// returns the ID of a member that is not known, and "" for ID 0.
 func (t transition) label(id cluster.ID) string {
-	if m, ok := t.known.members[id]; ok && !slices.ContainsFunc(t.after.Members, func(m cluster.Member) bool { return m.ID == id }) {
+	if m, ok := t.known.members[id]; ok && t.after.Member(id) == nil {
 		return m.label
 	}
-	return labelOf(t.after, id)
-}
-
-// labelOf returns the label of a member, its ID if the member is not known, or ""
-// for ID 0.
-func labelOf(v cluster.Verdict, id cluster.ID) string {
 	if id == 0 {
 		return ""
 	}
-	for i := range v.Members {
-		if v.Members[i].ID == id {
-			return v.Members[i].Label
-		}
-	}
-	return id.String()
+	return t.after.LabelOf(id)
 }
 
 // versionOf returns the version of the first member that has a Status.

@@ -18,9 +18,7 @@ func (m *monitor) askKubernetes(ctx context.Context) {
 	is := m.observer.Kubernetes(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if is.OK {
-		m.kubernetes = is
-	}
+	m.kubernetes = newer(m.kubernetes, is)
 }
 
 // compaction returns how Kubernetes compacts the cluster. It is unknown if it is not Kubernetes

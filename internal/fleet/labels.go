@@ -19,9 +19,7 @@ type labels struct {
 }
 
 func (l *labels) of(id cluster.ID) (string, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	label, ok := l.byID[id]
+	label, ok := l.all()[id]
 	return label, ok
 }
 
@@ -44,12 +42,8 @@ func (l *labels) update(v cluster.Verdict) (gone []string) {
 	old, now := l.byID, present
 	if confirmed := v.MembershipStale.OK && !v.MembershipStale.V; !confirmed && old != nil {
 		// Without a confirmed member list, no member counts as removed.
-		now = maps.Clone(old)
-		for id, label := range present {
-			if _, ok := now[id]; !ok {
-				now[id] = label
-			}
-		}
+		now = maps.Clone(present)
+		maps.Copy(now, old)
 		if len(now) > maxLabels {
 			now = present
 		}
