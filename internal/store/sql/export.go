@@ -3,7 +3,6 @@ package sql
 import (
 	"bufio"
 	"context"
-	"database/sql"
 	"encoding/json"
 	"errors"
 	"io"
@@ -66,21 +65,19 @@ func (h *History) Export(ctx context.Context, w io.Writer, f Format) error {
 	return errors.Join(h.export(ctx, func(l *line) error { return encoder.Encode(l) }), out.Flush())
 }
 
+// series is a row of etcd_series.
+type series struct {
+	id, member     int64
+	cluster, label string
+}
+
 // export calls write for each row of the history.
 func (h *History) export(ctx context.Context, write func(*line) error) error {
-	type series struct {
-		member
-		label string
-	}
-	all := map[int64]series{}
-	var ids []int64
-	err := each(ctx, h.db, `SELECT id, cluster, member, label FROM etcd_series ORDER BY id`, nil, func(rows *sql.Rows) error {
-		var id, of int64
-		var s series
-		err := rows.Scan(&id, &s.cluster, &of, &s.label)
-		s.id = cluster.ID(of)
-		all[id], ids = s, append(ids, id)
-		return err
+	var all []series
+	var s series
+	err := each(ctx, h.db, `SELECT id, cluster, member, label FROM etcd_series ORDER BY id`, nil, []any{&s.id, &s.cluster, &s.member, &s.label}, func() error {
+		all = append(all, s)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -88,11 +85,11 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 	const always = 1 << 40                    // seconds
 	for i := len(h.levels) - 1; i >= 0; i-- { // Import needs the sums first
 		l := &h.levels[i]
-		for _, id := range ids { // one by one, to save memory
+		for _, s := range all { // one by one, to save memory
 			var failed error
-			err := rowsOf(ctx, h.db, l, []int64{id}, 0, always, true, func(id int64, r *store.Row) {
+			err := rowsOf(ctx, h.db, l, []int64{s.id}, 0, always, true, func(_ int64, r *store.Row) {
 				if failed == nil {
-					failed = write(lineOf(l, all[id].member, all[id].label, r))
+					failed = write(lineOf(l, s, r))
 				}
 			})
 			if err = errors.Join(err, failed); err != nil {
@@ -100,29 +97,27 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 			}
 		}
 	}
-	return each(ctx, h.db, `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records ORDER BY kind, at, id`, nil, func(rows *sql.Rows) error {
-		r := line{Format: formatVersion}
-		var at int64
-		var body []byte
-		if err := rows.Scan(&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body); err != nil {
-			return err
-		}
+	r := line{Format: formatVersion}
+	var at int64
+	var body []byte
+	const query = `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records ORDER BY kind, at, id`
+	return each(ctx, h.db, query, nil, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
 		r.Time, r.Body = time.UnixMilli(at).UTC(), body
 		return write(&r)
 	})
 }
 
-func lineOf(l *level, m member, label string, r *store.Row) *line {
-	out := &line{Kind: store.PointKind, Time: r.At, Cluster: m.cluster, Name: label, Step: l.step, Values: map[string]*float64{}, Format: formatVersion}
-	if m.id != 0 {
-		out.Member = m.id.String()
+func lineOf(l *level, s series, r *store.Row) *line {
+	out := &line{Kind: store.PointKind, Time: r.At, Cluster: s.cluster, Name: s.label, Step: l.step, Values: map[string]*float64{}, Format: formatVersion}
+	if s.member != 0 {
+		out.Member = cluster.ID(s.member).String()
 	}
 	if l.step > 0 {
 		out.Kind, out.Encoded = sumKind, r.Encode()
 	}
-	for i, s := range r.Sums {
-		if s.N > 0 {
-			out.Values[columns[i]] = new(s.Mean())
+	for i, sum := range r.Sums {
+		if sum.N > 0 {
+			out.Values[columns[i]] = new(sum.Mean())
 		}
 	}
 	return out

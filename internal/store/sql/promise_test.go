@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"database/sql"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,11 +16,10 @@ func TestPromise(t *testing.T) {
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	tables := promise.Offer{}
 	for _, table := range []string{"etcd_points", "etcd_series"} {
-		ok(t, each(t.Context(), h.db, `SELECT name, type FROM pragma_table_info($1)`, []any{table}, func(rows *sql.Rows) error {
-			var name, kind string
-			err := rows.Scan(&name, &kind)
+		var name, kind string
+		ok(t, each(t.Context(), h.db, `SELECT name, type FROM pragma_table_info($1)`, []any{table}, []any{&name, &kind}, func() error {
 			tables.Add(table+"."+name, kind)
-			return err
+			return nil
 		}))
 	}
 	for _, statement := range hourly {

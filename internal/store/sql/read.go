@@ -2,7 +2,6 @@ package sql
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
@@ -49,12 +48,10 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	past := store.Past{Source: e.name(), Labels: map[cluster.ID]string{}, Until: s.From}
 	members := map[int64]cluster.ID{}
 	var ids []int64
-	err := each(ctx, h.db, `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`, []any{text(s.Cluster), maxSeries}, func(rows *sql.Rows) error {
-		var id, member int64
-		var label string
-		if err := rows.Scan(&id, &member, &label); err != nil {
-			return err
-		}
+	var id, member int64
+	var label string
+	const query = `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`
+	err := each(ctx, h.db, query, []any{text(s.Cluster), maxSeries}, []any{&id, &member, &label}, func() error {
 		ids, members[id], past.Labels[cluster.ID(member)] = append(ids, id), cluster.ID(member), label
 		return nil
 	})
@@ -127,13 +124,10 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 	}
 	query, args := recordsQuery(f)
 	var records []store.Record
-	err := each(ctx, h.db, query, args, func(rows *sql.Rows) error {
-		r := store.Record{Kind: f.Kind}
-		var at int64
-		var body []byte
-		if err := rows.Scan(&r.ID, &at, &r.Cluster, &r.Subject, &body); err != nil {
-			return err
-		}
+	r := store.Record{Kind: f.Kind}
+	var at int64
+	var body []byte
+	err := each(ctx, h.db, query, args, []any{&r.ID, &at, &r.Cluster, &r.Subject, &body}, func() error {
 		r.Time, r.Body = time.UnixMilli(at).UTC(), body
 		records = append(records, r)
 		return nil

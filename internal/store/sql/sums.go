@@ -187,26 +187,26 @@ type querier interface {
 // column returns the results of a query with one column.
 func column[T any](ctx context.Context, q querier, query string, args ...any) ([]T, error) {
 	var list []T
-	err := each(ctx, q, query, args, func(rows *sql.Rows) error {
-		var v T
-		if err := rows.Scan(&v); err != nil {
-			return err
-		}
+	var v T
+	err := each(ctx, q, query, args, []any{&v}, func() error {
 		list = append(list, v)
 		return nil
 	})
 	return list, err
 }
 
-// each calls do for each row of the result.
-func each(ctx context.Context, q querier, query string, args []any, do func(*sql.Rows) error) (err error) {
+// each scans each row of the result into the same variables, and then calls do.
+func each(ctx context.Context, q querier, query string, args, into []any, do func() error) (err error) {
 	rows, err := q.QueryContext(ctx, query, args...)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	for rows.Next() {
-		if err := do(rows); err != nil {
+		if err := rows.Scan(into...); err != nil {
+			return err
+		}
+		if err := do(); err != nil {
 			return err
 		}
 	}
@@ -235,10 +235,7 @@ func rowsOf(ctx context.Context, q querier, l *level, ids []int64, from, to int6
 			into = append(into, &values[i])
 		}
 	}
-	return each(ctx, q, query, []any{from, to}, func(rows *sql.Rows) error {
-		if err := rows.Scan(into...); err != nil {
-			return err
-		}
+	return each(ctx, q, query, []any{from, to}, into, func() error {
 		r := store.Row{At: time.Unix(at, 0).UTC()}
 		if l.step > 0 {
 			if err := r.Decode(sums, percentiles); err != nil {
