@@ -41,7 +41,7 @@ type History struct {
 	mu       sync.Mutex // guards the fields below
 	engine   engine     // nil until the database has first answered
 	moments  queue[moment]
-	records  queue[store.Record]
+	records  queue[record]
 	slots    map[string]int64 // time of the last point, by cluster
 	interval time.Duration    // between points
 	stats    store.Stats
@@ -76,8 +76,8 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
 	h.moments = queue[moment]{room: maxMoments, size: func(*moment) int { return 1 }, drop: func(*moment) { h.dropped(store.PointKind) }}
-	h.records = queue[store.Record]{
-		room: maxRecords, size: func(r *store.Record) int { return len(r.Body) + 256 }, drop: func(r *store.Record) { h.dropped(r.Kind) },
+	h.records = queue[record]{
+		room: maxRecords, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.dropped(r.Kind) },
 	}
 	for _, kind := range append([]store.Kind{store.PointKind}, store.Kinds...) {
 		h.stats.Written[string(kind)], h.stats.Dropped[string(kind)] = 0, 0
@@ -169,7 +169,7 @@ func (h *History) Keep(records ...store.Record) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range records {
-		h.records.push(r)
+		h.records.push(record{Record: r, source: h.source})
 	}
 	h.wake()
 }
@@ -189,7 +189,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	dropped := maps.Clone(h.stats.Dropped)
 	for _, r := range records {
 		if !waiting[key{r.Kind, r.ID}] {
-			h.records.push(r)
+			h.records.push(record{Record: r, source: h.source})
 		}
 	}
 	h.mu.Unlock()

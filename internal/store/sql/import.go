@@ -144,7 +144,8 @@ func (in *importer) take(l *line) error {
 	case !json.Valid(l.Body) || string(l.Body) == "null":
 		return fmt.Errorf("the body of the %s is missing, or not JSON", l.Kind)
 	}
-	in.records = append(in.records, record{store.Record{Kind: l.Kind, ID: l.ID, Time: l.Time, Cluster: l.Cluster, Subject: l.Subject, Body: l.Body}, cmp.Or(l.Source, in.h.source)})
+	r := store.Record{Kind: l.Kind, ID: l.ID, Time: l.Time, Cluster: l.Cluster, Subject: l.Subject, Body: l.Body}
+	in.records = append(in.records, record{Record: r, source: cmp.Or(l.Source, in.h.source), imported: true})
 	return nil
 }
 
@@ -220,7 +221,7 @@ func (in *importer) flush(ctx context.Context) error {
 			return err
 		}
 	}
-	err := h.addRecords(ctx, in.records, false)
+	err := h.writeRecords(ctx, in.records)
 	in.moments, in.records = nil, nil
 	return err
 }

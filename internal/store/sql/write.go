@@ -25,7 +25,7 @@ func (h *History) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return drain(ctx, h, &h.records, h.writeRecords, func(r *store.Record) store.Kind { return r.Kind })
+	return drain(ctx, h, &h.records, h.writeRecords, func(r *record) store.Kind { return r.Kind })
 }
 
 // drain writes the items of a queue. If the database rejects a row permanently,
@@ -234,26 +234,17 @@ func (a *arguments) add(values ...any) string {
 // the cluster at different times.
 const twins = 45 * time.Second
 
-// writeRecords writes each record once. Every process that monitors a cluster
-// creates its own events; only those of the first one are written.
-func (h *History) writeRecords(ctx context.Context, records []store.Record) error {
-	own := make([]record, len(records))
-	for i, r := range records {
-		own[i] = record{r, h.source}
-	}
-	return h.addRecords(ctx, own, true)
-}
-
 // record is a record with the process that created it.
 type record struct {
 	store.Record
 
-	source string
+	source   string
+	imported bool // it is old, and replaces nothing, not even the record of a backup
 }
 
-// addRecords is like writeRecords. If fresh is false, the records are old, and even
-// those of backups stay as they are.
-func (h *History) addRecords(ctx context.Context, records []record, fresh bool) error {
+// writeRecords writes each record once. Every process that monitors a cluster
+// creates its own events; only those of the first one are written.
+func (h *History) writeRecords(ctx context.Context, records []record) error {
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		if err := h.engine.lock(ctx, tx, lockRecords); err != nil {
 			return err
@@ -264,7 +255,7 @@ func (h *History) addRecords(ctx context.Context, records []record, fresh bool) 
 				near = twins.Milliseconds()
 			}
 			known := "DO NOTHING"
-			if fresh && r.Kind == store.BackupKind {
+			if !r.imported && r.Kind == store.BackupKind {
 				known = "DO UPDATE SET body = excluded.body WHERE etcd_records.body <> excluded.body"
 			}
 			_, err := tx.ExecContext(ctx, `INSERT INTO etcd_records (kind, id, at, cluster, subject, source, body)
