@@ -82,7 +82,7 @@ func (a *Audit) Refill(changes []Change) {
 		first = min(first, c.ID)
 	}
 	a.known, a.unknown = ring[Change]{max: keptChanges}, ring[Change]{max: keptChanges}
-	for _, c := range append(older(changes, first, len(changes), func(c *Change) *uint64 { return &c.ID }), newer...) {
+	for _, c := range append(older(changes, first, func(c *Change) *uint64 { return &c.ID }), newer...) {
 		a.push(c)
 	}
 }

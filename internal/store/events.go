@@ -144,19 +144,15 @@ func (l *Events) Refill(events []Event) {
 	if len(newer) > 0 {
 		first = newer[0].ID
 	}
-	for _, e := range older(events, first, l.kept.max-len(newer), func(e *Event) *uint64 { return &e.ID }) {
-		l.kept.push(e)
-	}
-	for _, e := range newer {
+	for _, e := range append(older(events, first, func(e *Event) *uint64 { return &e.ID }), newer...) {
 		l.kept.push(e)
 	}
 }
 
-// older returns the last most entries of a list from a store. Their IDs are
-// lowered where necessary, so that they increase and stay below first: another
-// process may have used other IDs.
-func older[T any](list []T, first uint64, most int, id func(*T) *uint64) []T {
-	list = slices.Clone(list[max(len(list)-max(most, 0), 0):])
+// older returns a copy of a list from a store. Its IDs are lowered where necessary,
+// so that they increase and stay below first: another process may have used other IDs.
+func older[T any](list []T, first uint64, id func(*T) *uint64) []T {
+	list = slices.Clone(list)
 	before := first
 	for i := range slices.Backward(list) {
 		n := id(&list[i])

@@ -43,14 +43,6 @@ func (r *ring[T]) resize(most int) {
 // at returns the i-th value; 0 is the oldest.
 func (r *ring[T]) at(i int) *T { return &r.buf[(r.head+i)%len(r.buf)] }
 
-// last returns the newest value, or nil if there is none.
-func (r *ring[T]) last() *T {
-	if r.n == 0 {
-		return nil
-	}
-	return r.at(r.n - 1)
-}
-
 // all returns a copy of the values, oldest first.
 func (r *ring[T]) all() []T {
 	list := make([]T, r.n)

@@ -33,8 +33,8 @@ type window struct {
 // add adds a sample. Samples arrive almost in order of time.
 func (w *window) add(s sample, maxAge int32) {
 	newest := s.at
-	if last := w.samples.last(); last != nil {
-		newest = max(newest, last.at)
+	if n := w.samples.n; n > 0 {
+		newest = max(newest, w.samples.at(n-1).at)
 	}
 	w.expire(newest, maxAge)
 	if newest-s.at > maxAge {
@@ -131,12 +131,10 @@ func (m *Memory) latencies(now time.Time) []Latency {
 			if w.samples.n == 0 {
 				continue
 			}
-			l := Latency{Member: id, Op: op}
 			if w.stale {
 				scratch = slices.Grow(scratch, w.samples.n) // usually far fewer than Options.Samples
 			}
-			l.Latency = w.sum(scratch)
-			list = append(list, l)
+			list = append(list, Latency{Member: id, Op: op, Latency: w.sum(scratch)})
 		}
 	}
 	slices.SortFunc(list, func(a, b Latency) int {
