@@ -32,20 +32,11 @@ type window struct {
 type reading struct {
 	at                      time.Time
 	walFsync, backendCommit cluster.DigestHistogram
-	counters                [counters]cluster.Opt[float64]
 	methods, versions       []tally
 	own                     float64 // requests that we have sent
-}
 
-// The counters of a reading.
-const (
-	requests = iota
-	failures
-	cpuSeconds
-	received
-	transmitted
-	counters
-)
+	requests, failures, cpu, received, sent cluster.Opt[float64] // the counters behind Usage
+}
 
 // etcdServices is how the names of etcd's own gRPC services begin.
 const etcdServices = "etcdserverpb."
@@ -76,17 +67,17 @@ func readingOf(d cluster.Digest, own sent) reading {
 			r.backendCommit = h
 		}
 	}
-	r.counters[cpuSeconds] = d.Value("cpu_seconds_total")
-	r.counters[received] = d.Value("network_receive_bytes_total")
-	r.counters[transmitted] = d.Value("network_transmit_bytes_total")
+	r.cpu = d.Value("cpu_seconds_total")
+	r.received = d.Value("network_receive_bytes_total")
+	r.sent = d.Value("network_transmit_bytes_total")
 	if d.Truncated { // the sum may be incomplete
 		return r
 	}
-	r.counters[requests], r.counters[failures] = cluster.Known(0.0), cluster.Known(0.0)
+	r.requests, r.failures = cluster.Known(0.0), cluster.Known(0.0)
 	r.methods, r.versions = tallies(d, own)
 	for _, t := range r.methods {
-		r.counters[requests].V += t.all
-		r.counters[failures].V += t.failed
+		r.requests.V += t.all
+		r.failures.V += t.failed
 	}
 	return r
 }
@@ -163,16 +154,17 @@ func (w window) disk() cluster.Disk {
 }
 
 func (w window) usage() Usage {
-	seconds := w.last.at.Sub(w.base.at).Seconds()
-	rate := func(counter int) cluster.Opt[float64] {
-		from, to := w.base.counters[counter], w.last.counters[counter]
+	base, last := &w.base, &w.last
+	seconds := last.at.Sub(base.at).Seconds()
+	rate := func(from, to cluster.Opt[float64]) cluster.Opt[float64] {
 		if !from.OK || !to.OK || to.V < from.V || seconds <= 0 {
 			return cluster.Opt[float64]{}
 		}
 		return cluster.Known((to.V - from.V) / seconds)
 	}
 	u := Usage{
-		Requests: rate(requests), Failures: rate(failures), CPU: rate(cpuSeconds), Received: rate(received), Sent: rate(transmitted),
+		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),
+		Received: rate(base.received, last.received), Sent: rate(base.sent, last.sent),
 		Methods: w.methods, Versions: w.versions,
 	}
 	if seconds >= readingWindow.Seconds() {
