@@ -132,11 +132,11 @@ func (m *monitor) keepBackups(list []store.Backup, kept map[string]store.Backup)
 	now := make(map[string]store.Backup, len(list))
 	for _, b := range list {
 		now[b.ID()] = b
-		if m.records == nil || kept[b.ID()] == b {
+		if m.opts.Records == nil || kept[b.ID()] == b {
 			continue
 		}
 		if r, err := b.Record(); err == nil { // cannot fail: it can be encoded as JSON
-			m.records.Keep(r)
+			m.opts.Records.Keep(r)
 		}
 	}
 	return now

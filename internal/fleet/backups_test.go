@@ -68,7 +68,7 @@ func TestKeepBackups(t *testing.T) {
 		t.Fatal(err)
 	}
 	kept := &records{}
-	m := &monitor{name: "east", log: slog.New(slog.DiscardHandler), records: kept}
+	m := &monitor{name: "east", log: slog.New(slog.DiscardHandler), opts: Options{Records: kept}}
 	known := map[string]store.Backup{}
 	taken := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	record := backup.Record{TakenAt: taken, Size: 1, By: "root@job", SHA256: "ab", Keys: 4}

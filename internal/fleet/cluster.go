@@ -22,12 +22,8 @@ type monitor struct {
 	observer  *observe.Observer
 	metrics   *membermetrics.Reader // reads the members' own metrics; see follow
 	store     *store.Memory
-	discovery *discovery // nil if the endpoints are configured
-	sink      Sink
-	events    *store.Events
-	keeper    store.Keeper    // of points; nil if there is none
-	records   store.Keeper    // of backups; nil if there is none
-	archive   store.Archive   // nil if there is none
+	discovery *discovery      // nil if the endpoints are configured
+	opts      Options         // of the fleet
 	base      context.Context // for work that may outlive a caller
 	slots     chan struct{}   // limits concurrent fetches of members' metrics
 	refills   chan struct{}   // the same for history from the archive
@@ -70,8 +66,8 @@ type monitor struct {
 func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, error) {
 	o := f.opts
 	m := &monitor{
-		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), sink: o.Sink, slots: f.slots, refills: f.refills, size: &f.size, turn: f.size.turn(),
-		events: o.Events, keeper: o.Keeper, records: o.Records, archive: o.Archive, base: f.base,
+		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), turn: f.size.turn(),
+		opts: o, base: f.base, slots: f.slots, refills: f.refills, size: &f.size,
 		store:  store.New(store.Options{Points: keep.Points, Changes: keep.Changes}),
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}
@@ -161,7 +157,7 @@ func (m *monitor) record(r observe.Round) {
 	t.changes = m.store.Record(v)
 	t.quorum = m.quorum.record(v)
 	for _, label := range m.labels.update(v) {
-		m.sink.Forget(m.name, label)
+		m.opts.Sink.Forget(m.name, label)
 	}
 	m.count(len(m.labels.all()))
 	for i := range v.Members {
@@ -180,14 +176,14 @@ func (m *monitor) record(r observe.Round) {
 func (m *monitor) Sample(member cluster.ID, op string, at time.Time, took time.Duration) {
 	if label, ok := m.labels.of(member); ok {
 		m.store.Sample(member, op, at, took)
-		m.sink.Observe(m.name, label, op, took)
+		m.opts.Sink.Observe(m.name, label, op, took)
 	}
 }
 
 // Fail implements observe.ProbeSink.
 func (m *monitor) Fail(member cluster.ID, op string, reason cluster.Reason) {
 	if label, ok := m.labels.of(member); ok {
-		m.sink.Fail(m.name, label, op, reason)
+		m.opts.Sink.Fail(m.name, label, op, reason)
 	}
 }
 

@@ -80,7 +80,7 @@ func (m *monitor) publish(events ...event) {
 		m.log.LogAttrs(context.Background(), e.Severity.Level(), e.line, e.attrs...) //nolint:sloglint // eventTypes has the messages, all of them constant
 		list[i] = e.Event
 	}
-	m.events.Add(list...)
+	m.opts.Events.Add(list...)
 }
 
 // transition is a round together with what was known before it.

@@ -108,8 +108,7 @@ func (m *monitor) soFar() (View, bool) {
 	if time.Since(m.recent.looked) >= glance/2 {
 		m.recent.looked, m.recent.sofar = time.Now(), nil
 		if r, ok := m.observer.SoFar(); ok {
-			v := m.view(r.Verdict)
-			m.recent.sofar = &v
+			m.recent.sofar = new(m.view(r.Verdict))
 		}
 	}
 	if m.recent.sofar == nil {
@@ -169,8 +168,7 @@ func (m *monitor) newest() View {
 	defer m.recent.mu.Unlock()
 	latest, ok := m.store.Latest()
 	if v := m.recent.view; v == nil || !v.Verdict.Start.Equal(latest.Start) {
-		made := m.view(latest)
-		m.recent.view = &made
+		m.recent.view = new(m.view(latest))
 	}
 	v := *m.recent.view
 	if ok {
@@ -224,7 +222,7 @@ const archiveRetry = 2 * time.Second
 // refill loads the points of earlier processes into memory, as soon as the
 // archive returns them.
 func (m *monitor) refill(ctx context.Context, interval time.Duration) {
-	if m.archive == nil || m.refilled {
+	if m.opts.Archive == nil || m.refilled {
 		return
 	}
 	for {
@@ -234,7 +232,7 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 			return
 		}
 		now := time.Now()
-		past, err := m.archive.Past(ctx, store.Span{
+		past, err := m.opts.Archive.Past(ctx, store.Span{
 			Cluster: m.name, From: now.Add(-time.Duration(m.store.Room()) * interval), To: now, Step: interval, Aggregate: store.Worst,
 		})
 		<-m.refills

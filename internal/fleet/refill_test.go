@@ -30,7 +30,7 @@ func (p partly) Past(_ context.Context, s store.Span) (store.Past, error) {
 func TestRefillIsComplete(t *testing.T) {
 	t.Parallel()
 	for _, partial := range []bool{false, true} {
-		m := &monitor{archive: partly{partial: partial}, store: store.New(store.Options{}), refills: make(chan struct{}, 1)}
+		m := &monitor{opts: Options{Archive: partly{partial: partial}}, store: store.New(store.Options{}), refills: make(chan struct{}, 1)}
 		m.refill(t.Context(), time.Second)
 		if n := len(m.store.Points(time.Time{})); n == 0 != partial {
 			t.Errorf("partial %v: %d points", partial, n)

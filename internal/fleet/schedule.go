@@ -114,8 +114,8 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 func (m *monitor) point(ctx context.Context, interval time.Duration) {
 	m.observeUnlessRecent(ctx, interval/pointAge)
 	disks, _ := m.readings.since(time.Now().Add(-2 * interval))
-	if p, ok := m.store.Point(disks); ok && m.keeper != nil {
-		m.keeper.Point(m.name, m.labels.all(), interval, p)
+	if p, ok := m.store.Point(disks); ok && m.opts.Keeper != nil {
+		m.opts.Keeper.Point(m.name, m.labels.all(), interval, p)
 	}
 	m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
 	m.observer.RefreshCertificates()
