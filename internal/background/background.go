@@ -32,3 +32,12 @@ func (g *Group) Close() {
 	g.mu.Unlock()
 	g.running.Wait()
 }
+
+// Wake makes the goroutine that receives from c look for work, and never blocks. c needs
+// room for one value.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // a value is already waiting
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -41,10 +42,7 @@ func (q *lastQuorum) record(v cluster.Verdict) (before cluster.Verdict) {
 	}
 	if v.QuorumUnknown == cluster.UnknownDeadlineTooShort && v.Start.After(q.tooShort) {
 		q.tooShort = v.Start
-		select {
-		case q.wake <- struct{}{}:
-		default: // a value is already waiting
-		}
+		background.Wake(q.wake)
 	}
 	return before
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
@@ -50,10 +51,7 @@ func (w *Watcher) Follow(s Settings) {
 	w.mu.Lock()
 	w.settings = s
 	w.mu.Unlock()
-	select {
-	case w.changed <- struct{}{}:
-	default: // a value is already waiting
-	}
+	background.Wake(w.changed)
 }
 
 // Proposals returns what the policies would do now to a cluster.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
@@ -159,7 +160,7 @@ func (h *History) Point(name string, labels map[cluster.ID]string, interval time
 		h.moments.push(moment{member{name, m.ID}, labels[m.ID], slot, m.Values})
 	}
 	if len(h.moments.items) >= h.c.Batch {
-		h.wake()
+		background.Wake(h.kick)
 	}
 }
 
@@ -171,7 +172,7 @@ func (h *History) Keep(records ...store.Record) {
 	for _, r := range records {
 		h.records.push(record{Record: r, source: h.source})
 	}
-	h.wake()
+	background.Wake(h.kick)
 }
 
 // Commit stores records like Keep, and returns when they are written. If it fails, they may
@@ -206,13 +207,6 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	return nil
 }
 
-func (h *History) wake() {
-	select {
-	case h.kick <- struct{}{}:
-	default: // it is awake already
-	}
-}
-
 // Close closes a History whose Run was never called.
 func (h *History) Close() error { return h.db.Close() }
 
@@ -229,7 +223,7 @@ func (h *History) Flush(ctx context.Context) error {
 		if done {
 			return nil
 		}
-		h.wake()
+		background.Wake(h.kick)
 		select {
 		case <-progress:
 		case <-ctx.Done():
