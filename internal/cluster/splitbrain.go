@@ -52,43 +52,28 @@ func splitBrain(o Observation, main ID, ids []ID) SplitBrain {
 	}
 	return SplitBrain{
 		ClusterID: Known(len(ids) > 1),
-		Leaders:   Known(heldClaims(o, main).count() > 1 || forked(o, main)),
+		Leaders:   Known(twoLeaderships(o, main) || forked(o, main)),
 	}
 }
 
-// heldClaims are the leaderships that some endpoint confirmed in both looks.
-func heldClaims(o Observation, main ID) leaderships {
-	held := leaderships{}
+// twoLeaderships reports whether more than one leadership was confirmed in both looks: of
+// different leaders, or of one that itself claims to lead in different terms. The terms of
+// other members do not count: one that caught up from a raft snapshot names the right
+// leader, but reports an old term until the next write.
+func twoLeaderships(o Observation, main ID) bool {
+	leaders, own := map[ID]bool{}, map[Claim]bool{}
 	for _, a := range o.Answers {
 		if c, ok := heldBy(o, a); ok && a.Identity().Cluster == main {
-			held.add(a, c)
+			leaders[c.Leader] = true
+			if a.Identity().Member == c.Leader {
+				own[c] = true
+			}
 		}
 	}
-	return held
+	return len(leaders) > 1 || len(own) > 1
 }
 
-// leaderships has the terms in which each leader itself claims to lead; none if only
-// other members name it. Their terms do not count: a member that caught up from a raft
-// snapshot names the right leader, but reports an old term until the next write.
-type leaderships map[ID]map[uint64]bool
-
-func (l leaderships) add(a Answer, c Claim) {
-	if l[c.Leader] == nil {
-		l[c.Leader] = map[uint64]bool{}
-	}
-	if a.Identity().Member == c.Leader {
-		l[c.Leader][c.Term] = true
-	}
-}
-
-func (l leaderships) count() int {
-	n := 0
-	for _, terms := range l {
-		n += max(len(terms), 1)
-	}
-	return n
-}
-
+// heldBy returns the leadership that the endpoint confirmed in both looks.
 func heldBy(o Observation, first Answer) (Claim, bool) {
 	c, ok := first.Claim()
 	if !ok {
