@@ -18,7 +18,7 @@ func Judge(o Observation) Verdict {
 		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || rejected(o.Answers), // a rejected request shows no ID
 		ClusterIDs:  ids,
 		MainCluster: main,
-		List:        list.members(),
+		List:        list.Members,
 		Truncated:   list.dropped() > 0,
 	}
 	v.SplitBrain = splitBrain(o, main, ids)

@@ -1,6 +1,9 @@
 package cluster
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // ID is a member ID or a cluster ID. etcd prints both as lower-case
 // hexadecimal without leading zeros, and so do we.
@@ -42,6 +45,11 @@ type ListedMember struct {
 // was added but not yet started without a name and without client URLs.
 func (m ListedMember) Started() bool { return m.Name != "" || len(m.ClientURLs) > 0 }
 
+// Advertises reports whether the endpoint is one of the member's client URLs.
+func (m ListedMember) Advertises(endpoint string) bool {
+	return slices.ContainsFunc(m.ClientURLs, func(u string) bool { return SameEndpoint(u, endpoint) })
+}
+
 // Listed returns the entry of a member; it is empty if there is none.
 func Listed(list []ListedMember, id ID) ListedMember {
 	for _, m := range list {
@@ -65,15 +73,5 @@ type MemberList struct {
 
 // Contains reports whether the list has a member with that ID.
 func (l MemberList) Contains(id ID) bool {
-	_, ok := l.find(id)
-	return ok
-}
-
-func (l MemberList) find(id ID) (ListedMember, bool) {
-	for _, m := range l.Members {
-		if m.ID == id {
-			return m, true
-		}
-	}
-	return ListedMember{}, false
+	return slices.ContainsFunc(l.Members, func(m ListedMember) bool { return m.ID == id })
 }

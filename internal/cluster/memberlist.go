@@ -8,17 +8,10 @@ import (
 // trustedList is the member list that a verdict is based on.
 type trustedList struct {
 	MemberList
-	ok        bool     // there is one
+	ok        bool     // there is one; otherwise MemberList is empty
 	confirmed bool     // returned by a member that has a quorum
 	proxy     bool     // some list does not contain the member that returned it
 	anonymous []string // endpoints whose list does not say which member returned it
-}
-
-func (l trustedList) members() []ListedMember {
-	if !l.ok {
-		return nil
-	}
-	return l.Members
 }
 
 func (l trustedList) dropped() int {

@@ -68,8 +68,7 @@ func quorum(o Observation, main ID, r roster, list trustedList) (Opt[bool], Unkn
 // we are not outside a NAT.
 func advertisedWork(o Observation, list trustedList) bool {
 	return slices.ContainsFunc(o.Answers, func(a Answer) bool {
-		m, _ := list.find(a.Identity().Member)
-		return a.Status != nil && !a.Balanced && slices.ContainsFunc(m.ClientURLs, func(u string) bool { return SameEndpoint(u, a.Endpoint) })
+		return a.Status != nil && !a.Balanced && Listed(list.Members, a.Identity().Member).Advertises(a.Endpoint)
 	})
 }
 

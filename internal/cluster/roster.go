@@ -39,7 +39,7 @@ func newRoster(o Observation, main ID, list trustedList) roster {
 		r.name[m.ID] = m.Name
 	}
 	known := map[ID]ListedMember{}
-	for _, m := range list.members() {
+	for _, m := range list.Members {
 		known[m.ID] = m
 		r.name[m.ID] = m.Name
 	}
@@ -115,13 +115,11 @@ func owner(a Answer, main ID, list trustedList, remembered []ListedMember) Ident
 			return id
 		}
 	}
-	candidates := list.members()
+	candidates := list.Members
 	if !list.ok {
 		candidates = remembered
 	}
-	advertises := func(m ListedMember) bool {
-		return slices.ContainsFunc(m.ClientURLs, func(u string) bool { return SameEndpoint(u, a.Endpoint) })
-	}
+	advertises := func(m ListedMember) bool { return m.Advertises(a.Endpoint) }
 	i := slices.IndexFunc(candidates, advertises)
 	if i < 0 || slices.ContainsFunc(candidates[i+1:], advertises) {
 		return Identity{} // no match, or several members advertise it, as with localhost

@@ -53,8 +53,7 @@ func (e *endpoint) mayBeBalancer(id cluster.ID, list []cluster.ListedMember) boo
 	if i < 0 || len(list) < 2 {
 		return false
 	}
-	own := slices.ContainsFunc(list[i].ClientURLs, func(u string) bool { return cluster.SameEndpoint(u, e.URL) })
-	if own && commonNames(list)[cluster.HostPort(e.URL)] == 0 {
+	if list[i].Advertises(e.URL) && commonNames(list)[cluster.HostPort(e.URL)] == 0 {
 		return false
 	}
 	e.mu.Lock()
