@@ -15,21 +15,17 @@ type Hash struct {
 func Diverged(hashes []Hash) Opt[bool] {
 	type at struct{ revision, compact int64 }
 	first := map[at]uint32{}
-	compared := false
+	var diverged Opt[bool]
 	for _, h := range hashes {
 		k := at{h.Revision, h.CompactRevision}
-		f, ok := first[k]
-		if !ok {
+		switch f, ok := first[k]; {
+		case !ok:
 			first[k] = h.Hash
-			continue
-		}
-		if f != h.Hash {
+		case f != h.Hash:
 			return Known(true)
+		default:
+			diverged = Known(false)
 		}
-		compared = true
 	}
-	if !compared {
-		return Opt[bool]{}
-	}
-	return Known(false)
+	return diverged
 }

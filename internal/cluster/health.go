@@ -229,12 +229,8 @@ func (a *assessment) quorum() {
 
 // unreachable says why no endpoint answers, if it is a certificate.
 func unreachable(failed []EndpointFailure) string {
-	for _, f := range failed {
-		if r := f.Failure.Reason; !r.TLS() || r != failed[0].Failure.Reason {
-			return "No endpoint answers."
-		}
-	}
-	if len(failed) == 0 {
+	differs := func(f EndpointFailure) bool { return f.Failure.Reason != failed[0].Failure.Reason }
+	if len(failed) == 0 || !failed[0].Failure.Reason.TLS() || slices.ContainsFunc(failed, differs) {
 		return "No endpoint answers."
 	}
 	if failed[0].Failure.Reason == ReasonTLSExpired {

@@ -24,11 +24,11 @@ func Judge(o Observation) Verdict {
 	v.SplitBrain = splitBrain(o, main, ids)
 	v.HasQuorum, v.QuorumUnknown = quorum(o, main, r, list)
 	v.countMembers(r, list)
-	v.leadership(o, main, r)
 	for _, s := range r.seen {
 		v.Members = append(v.Members, memberOf(s))
 	}
 	v.Members = labelled(v.Members, r.name)
+	v.leadership(o, main)
 	v.partitions(r)
 	v.lags()
 	v.alarms(o.Answers)
@@ -189,19 +189,18 @@ func (v *Verdict) lags() {
 // off does not learn that an alarm was disarmed. Unconfirmed answers are used only if
 // none is confirmed.
 func (v *Verdict) alarms(answers []Answer) {
-	raised, reported := map[Alarm]bool{}, false
+	if !slices.ContainsFunc(answers, v.reports) {
+		return
+	}
+	raised := map[Alarm]bool{}
 	anyConfirmed := slices.ContainsFunc(answers, func(a Answer) bool { return v.reports(a) && a.confirmed() })
 	for _, a := range answers {
 		if !v.reports(a) || anyConfirmed && !a.confirmed() {
 			continue
 		}
-		reported = true
 		for _, alarm := range a.Status.Alarms {
 			raised[alarm] = true
 		}
-	}
-	if !reported {
-		return
 	}
 	for i := range v.Members {
 		v.Members[i].Alarms = map[string]bool{"NOSPACE": false, "CORRUPT": false}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode"
@@ -61,9 +62,7 @@ func labelled(members []Member, name map[ID]string) []Member {
 }
 
 func label(name, id string, taken map[string]bool) string {
-	if name == "" {
-		name = id
-	}
+	name = cmp.Or(name, id)
 	free := name
 	for n := 1; taken[free]; n++ {
 		suffix := "-" + id[:min(len(id), 8)]

@@ -106,7 +106,7 @@ func whyNoList(answers []Answer, list trustedList) Unknown {
 // leadership determines the leader. Only a confirmed leader counts. A quorum implies that there is
 // one, because a linearizable read needs a leader, even if Status is forbidden and does not reveal
 // which member it is.
-func (v *Verdict) leadership(o Observation, main ID, r roster) {
+func (v *Verdict) leadership(o Observation, main ID) {
 	v.HasLeader = v.HasQuorum
 	for _, a := range o.Answers {
 		if !a.confirmed() || a.Identity().Cluster != main || main == 0 {
@@ -123,16 +123,11 @@ func (v *Verdict) leadership(o Observation, main ID, r roster) {
 			v.Leader = c
 		}
 	}
-	claims, reported := 0, false
-	for _, s := range r.seen {
-		if st := s.best.Status; st != nil {
-			reported = true
-			if st.Leader == st.MemberID && st.Leader != 0 {
-				claims++
-			}
+	for i := range v.Members {
+		is := v.Members[i].IsLeader
+		v.LeaderClaims.OK = v.LeaderClaims.OK || is.OK
+		if is.V {
+			v.LeaderClaims.V++
 		}
-	}
-	if reported {
-		v.LeaderClaims = Known(claims)
 	}
 }
