@@ -46,10 +46,7 @@ func (c *Conn) Status(ctx context.Context) (*cluster.Status, *cluster.Failure) {
 // not log in, which would cost the cluster a raft proposal, but uses the token of another
 // connection to the same address.
 func (c *Conn) Member(ctx context.Context, other *Conn) cluster.ID {
-	if other.login != nil {
-		ctx = other.authorize(ctx)
-	}
-	resp, err := c.Maintenance.Status(ctx, &pb.StatusRequest{})
+	resp, err := c.Maintenance.Status(other.authorize(ctx), &pb.StatusRequest{})
 	if err != nil {
 		return 0
 	}

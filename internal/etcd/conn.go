@@ -48,7 +48,8 @@ func (d *Dialer) Dial(a Address) (*Conn, error) {
 	switch {
 	case !d.opts.Cluster.Auth.Enabled():
 	case !a.Advertised || Secure(a.URL):
-		c.login = newLogin(c, d.opts.Cluster.Auth, &d.logins)
+		c.login = &login{conn: c, others: &d.logins}
+		d.logins.add(c.login)
 	default:
 		c.withheld = true
 	}
@@ -92,23 +93,15 @@ func (c *Conn) Failure(err error, since time.Time) *cluster.Failure {
 // in and makes the call once more, as far as ctx allows. Errors have the code of
 // gRPC, see status.Code, and errors.Is compares them with those of rpctypes.
 func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
-	err := c.call(ctx, do)
+	token := c.login.current()
+	err := do(c.authorize(ctx))
+	if err != nil && c.renewed(ctx, err, token) {
+		err = do(c.authorize(ctx))
+	}
 	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok { // from Txn
 		return serverError{status.New(known.Code(), known.Error()), "/etcdserverpb.KV/Txn"}
 	}
 	return err
-}
-
-func (c *Conn) call(ctx context.Context, do func(context.Context) error) error {
-	if c.login == nil {
-		return do(ctx)
-	}
-	token := c.login.current()
-	err := do(c.authorize(ctx))
-	if err == nil || !c.renewed(ctx, err, token) {
-		return err
-	}
-	return do(c.authorize(ctx))
 }
 
 // renewed logs in again if etcd rejected a call because of its token, and reports whether there

@@ -11,7 +11,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
@@ -31,8 +30,6 @@ const (
 // allows whatever can be read.
 type login struct {
 	conn   *Conn
-	auth   config.Auth
-	rpc    pb.AuthClient
 	others *logins
 
 	mu      sync.Mutex // guards the fields below
@@ -43,19 +40,17 @@ type login struct {
 	flight  chan struct{} // closed when the running login ends; nil if none is running
 }
 
-func newLogin(c *Conn, a config.Auth, others *logins) *login {
-	l := &login{conn: c, auth: a, rpc: c.Auth, others: others}
-	others.add(l)
-	return l
-}
-
 func (l *login) ofLearner() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.learner
 }
 
+// current returns the token. It is empty if there is none, or if l is nil.
 func (l *login) current() string {
+	if l == nil {
+		return ""
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.token
@@ -109,17 +104,18 @@ func (l *login) try(done chan struct{}) {
 
 // authenticate returns a new token, which is empty if authentication is off.
 func (l *login) authenticate(ctx context.Context) (string, error) {
-	if token := l.auth.Token.Reveal(); token != "" {
+	auth := &l.conn.opts.Cluster.Auth
+	if token := auth.Token.Reveal(); token != "" {
 		return token, nil
 	}
-	password := l.auth.Password.Reveal()
-	if l.auth.PasswordFile != "" {
+	password := auth.Password.Reveal()
+	if auth.PasswordFile != "" {
 		var err error
-		if password, err = textfile.Secret(l.auth.PasswordFile); err != nil {
+		if password, err = textfile.Secret(auth.PasswordFile); err != nil {
 			return "", fmt.Errorf("password file: %w", err)
 		}
 	}
-	resp, err := l.rpc.Authenticate(ctx, &pb.AuthenticateRequest{Name: l.auth.Username, Password: password})
+	resp, err := l.conn.Auth.Authenticate(ctx, &pb.AuthenticateRequest{Name: auth.Username, Password: password})
 	learner := err != nil && strings.Contains(err.Error(), "not supported for learner")
 	l.mu.Lock()
 	l.learner = learner
@@ -132,7 +128,7 @@ func (l *login) authenticate(ctx context.Context) (string, error) {
 		return "", nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("log in as %s: %w", l.auth.Username, err)
+		return "", fmt.Errorf("log in as %s: %w", auth.Username, err)
 	}
 	return resp.GetToken(), nil
 }

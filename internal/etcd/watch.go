@@ -32,11 +32,8 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 	defer cancel()
 	// Without this, a member that loses its leader would just stay silent.
 	ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
-	token := ""
-	if c.login != nil {
-		token = c.login.current()
-		ctx = c.authorize(ctx)
-	}
+	token := c.login.current()
+	ctx = c.authorize(ctx)
 	next = from
 	stream, err := pb.NewWatchClient(c.channel).Watch(ctx)
 	if err != nil {
