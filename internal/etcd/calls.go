@@ -114,12 +114,8 @@ func served(resp *pb.RangeResponse, took time.Duration) cluster.Read {
 func (c *Conn) MemberList(ctx context.Context, limit int) (cluster.MemberList, *cluster.Failure) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
-	var resp *pb.MemberListResponse
 	start := time.Now()
-	err := c.Call(ctx, func(ctx context.Context) (err error) {
-		resp, err = c.Cluster.MemberList(ctx, &pb.MemberListRequest{Linearizable: false})
-		return err
-	})
+	resp, err := Ask(ctx, c, c.Cluster.MemberList, &pb.MemberListRequest{Linearizable: false})
 	if err != nil {
 		return cluster.MemberList{}, c.explain(c.Failure(err, start))
 	}
@@ -131,11 +127,7 @@ func (c *Conn) MemberList(ctx context.Context, limit int) (cluster.MemberList, *
 // HashKV returns the hash of the member's keyspace at that revision. The member
 // reads the whole keyspace for it, and applies nothing meanwhile.
 func (c *Conn) HashKV(ctx context.Context, revision int64) (cluster.Hash, error) {
-	var resp *pb.HashKVResponse
-	err := c.Call(ctx, func(ctx context.Context) (err error) {
-		resp, err = c.Maintenance.HashKV(ctx, &pb.HashKVRequest{Revision: revision})
-		return err
-	})
+	resp, err := Ask(ctx, c, c.Maintenance.HashKV, &pb.HashKVRequest{Revision: revision})
 	return cluster.Hash{
 		Member: cluster.ID(resp.GetHeader().GetMemberId()), Hash: resp.GetHash(),
 		Revision: revision, CompactRevision: resp.GetCompactRevision(),

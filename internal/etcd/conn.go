@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -102,6 +103,16 @@ func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
 		return serverError{status.New(known.Code(), known.Error()), "/etcdserverpb.KV/Txn"}
 	}
 	return err
+}
+
+// Ask sends a request through [Conn.Call] to a method of one of c's services.
+func Ask[Q, R any](ctx context.Context, c *Conn, method func(context.Context, Q, ...grpc.CallOption) (R, error), request Q) (R, error) {
+	var response R
+	err := c.Call(ctx, func(ctx context.Context) (err error) {
+		response, err = method(ctx, request)
+		return err
+	})
+	return response, err
 }
 
 // renewed logs in again if etcd rejected a call because of its token, and reports whether there

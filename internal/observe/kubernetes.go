@@ -6,6 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 const (
@@ -34,11 +35,7 @@ func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
 	for _, key := range []string{compactKey, systemKey} {
-		var resp *pb.RangeResponse
-		err := e.Call(ctx, func(ctx context.Context) (err error) {
-			resp, err = e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
-			return err
-		})
+		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
 		if err != nil {
 			return cluster.Opt[bool]{}
 		}

@@ -268,16 +268,13 @@ func (w *writer) renew(ctx context.Context, e *endpoint) error {
 	if at := w.renewed.Load(); at != nil && time.Since(*at) < leaseTTL/2 {
 		return nil
 	}
-	return e.Call(ctx, func(ctx context.Context) error {
-		resp, err := e.Lease.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(leaseTTL.Seconds())})
-		if err != nil {
-			return err
-		}
-		w.lease.Store(resp.GetID())
-		now := time.Now()
-		w.renewed.Store(&now)
-		return nil
-	})
+	resp, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(leaseTTL.Seconds())})
+	if err != nil {
+		return err
+	}
+	w.lease.Store(resp.GetID())
+	w.renewed.Store(new(time.Now()))
+	return nil
 }
 
 // cleanUp revokes the lease, which deletes the key. If that fails, the lease
@@ -290,11 +287,7 @@ func (w *writer) cleanUp() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.c.ctx), w.c.opts.LocalTimeout)
 	defer cancel()
 	for _, e := range w.c.targets() {
-		err := e.Call(ctx, func(ctx context.Context) error {
-			_, err := e.Lease.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
-			return err
-		})
-		if err == nil {
+		if _, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}); err == nil {
 			return
 		}
 	}
