@@ -136,11 +136,6 @@ func smallUpdates(b []byte) bool {
 	return true
 }
 
-// watch makes the link follow what happens to the connection.
-func (l *link) watch(ctx context.Context, conn net.Conn, dial dialFunc) net.Conn {
-	return &watched{Conn: conn, ctx: ctx, link: l, dial: dial}
-}
-
 // Close is called once the connection is of no more use, whoever ended it.
 func (w *watched) Close() error {
 	err := w.Conn.Close()

@@ -66,7 +66,7 @@ func (l *link) open(ctx context.Context, dial dialFunc, config *tls.Config, time
 			return
 		}
 	}
-	h2, err := newHTTP2(attempt, l.watch(ctx, raw, dial))
+	h2, err := newHTTP2(attempt, &watched{Conn: raw, ctx: ctx, link: l, dial: dial})
 	if err != nil {
 		l.end(err)
 		return
@@ -74,7 +74,7 @@ func (l *link) open(ctx context.Context, dial dialFunc, config *tls.Config, time
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.conn = h2
-	if l.stop = context.AfterFunc(ctx, l.shut); l.over {
+	if l.stop = context.AfterFunc(ctx, func() { _ = h2.Close() }); l.over {
 		l.stop()
 	}
 }
@@ -159,14 +159,6 @@ func (l *link) closeIfIdle() {
 	if idle {
 		_ = l.conn.Close()
 	}
-}
-
-// shut closes the connection and ends its calls.
-func (l *link) shut() {
-	l.mu.Lock()
-	conn := l.conn
-	l.mu.Unlock()
-	_ = conn.Close()
 }
 
 // failure returns the error of a call that ended because of the connection.
