@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -152,8 +153,7 @@ func (c *channel) Invoke(ctx context.Context, method string, args, reply any, _ 
 		}
 		err = c.unary(ctx, l, conn, method, body, reply)
 		l.done()
-		_, broken := errors.AsType[connectError](err)
-		if !broken || !l.began.Before(since) || !reads[method] {
+		if !has[connectError](err) || !l.began.Before(since) || !reads[method] {
 			return plainly(method, err)
 		}
 	}
@@ -176,10 +176,7 @@ func (c *channel) unary(ctx context.Context, l *link, conn *http.ClientConn, met
 		return err
 	}
 	if err := decode(r.Body, reply); err != nil {
-		if err = c.ended(ctx, l, r, err); err == nil {
-			err = errNoResponse
-		}
-		return err
+		return cmp.Or(c.ended(ctx, l, r, err), errNoResponse)
 	}
 	if _, err := io.ReadFull(r.Body, make([]byte, 1)); err != nil {
 		return c.ended(ctx, l, r, err)

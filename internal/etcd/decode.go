@@ -35,10 +35,10 @@ func statusOf(r *pb.StatusResponse, took time.Duration) (st cluster.Status, prob
 		Alarms: alarmsOf(r.GetErrors()), IsLearner: r.GetIsLearner(), Took: took,
 	}
 	reject := func(field string) { st.Rejected = append(st.Rejected, field) }
-	st.RaftIndex = index(r.GetRaftIndex(), "raftIndex", reject)
-	st.Applied = index(r.GetRaftAppliedIndex(), "raftAppliedIndex", reject)
-	st.DBSize = size(r.GetDbSize(), "dbSize", reject)
-	st.DBInUse = size(r.GetDbSizeInUse(), "dbSizeInUse", reject)
+	st.RaftIndex = upTo(maxIndex, r.GetRaftIndex(), "raftIndex", reject)
+	st.Applied = upTo(maxIndex, r.GetRaftAppliedIndex(), "raftAppliedIndex", reject)
+	st.DBSize = upTo(cluster.MaxBytes, r.GetDbSize(), "dbSize", reject)
+	st.DBInUse = upTo(cluster.MaxBytes, r.GetDbSizeInUse(), "dbSizeInUse", reject)
 	// etcd stores the two sizes one after the other at each commit, so the size
 	// in use may be ahead of the total by one commit, but not by much.
 	if st.DBSize.OK && st.DBInUse.OK && st.DBInUse.V > 2*st.DBSize.V {
@@ -74,18 +74,11 @@ func clip(s string, n int) string { return strings.Clone(s[:min(len(s), n)]) }
 
 func version(s string) string { return cluster.SafeLabel(clip(s, maxVersion)) }
 
-func index(v uint64, field string, reject func(string)) cluster.Opt[uint64] {
-	if v > maxIndex {
+// upTo returns v if it is between 0 and most. Otherwise it rejects the field.
+func upTo[T int64 | uint64](most, v T, field string, reject func(string)) cluster.Opt[T] {
+	if v < 0 || v > most {
 		reject(field)
-		return cluster.Opt[uint64]{}
-	}
-	return cluster.Known(v)
-}
-
-func size(v int64, field string, reject func(string)) cluster.Opt[int64] {
-	if v < 0 || v > cluster.MaxBytes {
-		reject(field)
-		return cluster.Opt[int64]{}
+		return cluster.Opt[T]{}
 	}
 	return cluster.Known(v)
 }

@@ -2,10 +2,10 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"mime"
@@ -112,10 +112,7 @@ func headers(ctx context.Context) http.Header {
 // headers already have the outcome of the call; nil if messages follow.
 func refused(r *http.Response) error {
 	if _, ended := r.Header["Grpc-Status"]; ended {
-		if err := outcome(r.Header); err != nil {
-			return err
-		}
-		return errNoResponse
+		return cmp.Or(outcome(r.Header), errNoResponse)
 	}
 	if r.StatusCode != http.StatusOK {
 		return status.Errorf(codeOf(r.StatusCode), "unexpected HTTP status code received from server: %s", r.Status)
@@ -134,7 +131,7 @@ func outcome(trailer http.Header) error {
 	text := trailer.Get("Grpc-Status")
 	code, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		return status.Error(codes.Internal, fmt.Sprintf("the server ended the call without a valid status (%q)", text))
+		return status.Errorf(codes.Internal, "the server ended the call without a valid status (%q)", text)
 	}
 	if codes.Code(code) == codes.OK {
 		return nil

@@ -100,30 +100,22 @@ func reasonOf(err error) cluster.Reason {
 // ConnectionReason returns why a dial, a handshake or a first read failed,
 // judging by the type of the error.
 func ConnectionReason(err error) cluster.Reason {
-	var (
-		dns     *net.DNSError
-		caErr   x509.UnknownAuthorityError
-		hostErr x509.HostnameError
-		invalid x509.CertificateInvalidError
-		alert   tls.AlertError
-		record  tls.RecordHeaderError
-		netErr  net.Error
-	)
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	netErr, isNet := errors.AsType[net.Error](err)
 	switch {
-	case errors.As(err, &dns), errors.Is(err, errResolving):
+	case has[*net.DNSError](err), errors.Is(err, errResolving):
 		return cluster.ReasonDNS
-	case errors.As(err, &hostErr):
+	case has[x509.HostnameError](err):
 		return cluster.ReasonTLSNameMismatch
-	case errors.As(err, &caErr):
+	case has[x509.UnknownAuthorityError](err):
 		return cluster.ReasonTLSUnknownCA
-	case errors.As(err, &invalid):
-		if invalid.Reason == x509.Expired {
-			return cluster.ReasonTLSExpired
-		}
+	case isInvalid && invalid.Reason == x509.Expired:
+		return cluster.ReasonTLSExpired
+	case isInvalid:
 		return cluster.ReasonTLS
-	case errors.As(err, &alert), strings.Contains(err.Error(), "remote error: tls:"):
+	case has[tls.AlertError](err), strings.Contains(err.Error(), "remote error: tls:"):
 		return alertReason(err.Error())
-	case errors.As(err, &record), errors.Is(err, errTLSPort), errors.Is(err, errPlainPort):
+	case has[tls.RecordHeaderError](err), errors.Is(err, errTLSPort), errors.Is(err, errPlainPort):
 		return cluster.ReasonTLS
 	case errors.Is(err, errHTTP1):
 		return cluster.ReasonInvalid
@@ -131,7 +123,7 @@ func ConnectionReason(err error) cluster.Reason {
 		return cluster.ReasonRefused
 	case errors.Is(err, errAddressRefused):
 		return cluster.ReasonWrongMember // whatever answers there cannot be that member
-	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout(), isErrno(err, syscall.ETIMEDOUT):
+	case errors.Is(err, context.DeadlineExceeded), isNet && netErr.Timeout(), isErrno(err, syscall.ETIMEDOUT):
 		return cluster.ReasonTimeout
 	case isErrno(err, syscall.ECONNRESET, syscall.ECONNABORTED, syscall.EPIPE, syscall.EHOSTUNREACH, syscall.ENETUNREACH),
 		isErrno(err, syscall.EACCES, syscall.EPERM), // a route or a policy on this host
@@ -141,12 +133,16 @@ func ConnectionReason(err error) cluster.Reason {
 	return cluster.ReasonOther
 }
 
+// has reports whether err is, or wraps, an error of type E.
+func has[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
+}
+
 // alertReason distinguishes alerts about our certificate from others.
 func alertReason(text string) cluster.Reason {
-	for _, s := range []string{"certificate", "unknown certificate authority", "access denied"} {
-		if strings.Contains(text, s) {
-			return cluster.ReasonTLSClientCertRejected
-		}
+	if strings.Contains(text, "certificate") || strings.Contains(text, "access denied") {
+		return cluster.ReasonTLSClientCertRejected
 	}
 	return cluster.ReasonTLS
 }

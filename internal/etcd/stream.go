@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -81,9 +82,7 @@ func (s *stream) RecvMsg(message any) error {
 		if err = decode(s.response.Body, message); err == nil {
 			return nil
 		}
-		if err = s.channel.ended(s.ctx, s.link, s.response, err); err == nil {
-			err = io.EOF
-		}
+		err = cmp.Or(s.channel.ended(s.ctx, s.link, s.response, err), io.EOF)
 	}
 	s.end()
 	return plainly(s.method, err)
