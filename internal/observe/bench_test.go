@@ -122,11 +122,11 @@ func BenchmarkProbes(b *testing.B) {
 // probeOnce takes one sample of each kind from every member.
 func probeOnce(b *testing.B, c *Observer) {
 	s := &samples{}
-	var flying sync.WaitGroup
+	p := &prober{c: c, sink: s}
 	for _, e := range c.targets() {
-		c.probeReads(b.Context(), e, 0, &flying, s)
+		p.startReads(b.Context(), e)
 	}
-	flying.Wait()
+	p.flying.Wait()
 	if n, failed := s.total(OpReadLinearizable); n != 3 || failed != 0 {
 		b.Errorf("%d linearizable samples, %d failures", n, failed)
 	}

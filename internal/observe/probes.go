@@ -107,9 +107,9 @@ func (p *prober) next(ctx context.Context) time.Duration {
 	}
 	e := p.turn[0]
 	p.turn = p.turn[1:]
-	p.c.probeReads(ctx, e, p.slot, &p.flying, p.sink)
+	p.startReads(ctx, e)
 	if e == p.write {
-		once(&p.flying, &e.flight.write, OpWrite, p.sink, func() (cluster.ID, bool) { return p.writer.probe(ctx, e, p.sink) })
+		p.start(ctx, e, &e.flight.write, OpWrite)
 	}
 	return p.pause
 }
@@ -150,78 +150,82 @@ func (c *Observer) targets() []*endpoint {
 	return out
 }
 
-func (c *Observer) probeReads(ctx context.Context, e *endpoint, slot time.Duration, flying *sync.WaitGroup, sink ProbeSink) {
-	once(flying, &e.flight.serializable, OpReadSerializable, sink, func() (cluster.ID, bool) {
-		return c.probeRead(ctx, e, OpReadSerializable, c.opts.LocalTimeout, sink)
-	})
+func (p *prober) startReads(ctx context.Context, e *endpoint) {
+	p.start(ctx, e, &e.flight.serializable, OpReadSerializable)
 	e.mu.Lock()
-	recent, learner := time.Since(e.lastRead) < slot, e.learner
+	recent, learner := time.Since(e.lastRead) < p.slot, e.learner
 	e.mu.Unlock()
 	if recent || learner {
 		return // the round's linearizable read was the sample for this slot
 	}
-	once(flying, &e.flight.linearizable, OpReadLinearizable, sink, func() (cluster.ID, bool) {
-		return c.probeRead(ctx, e, OpReadLinearizable, c.opts.LinearizableTimeout, sink)
-	})
+	p.start(ctx, e, &e.flight.linearizable, OpReadLinearizable)
 }
 
-// once runs a probe unless one of its kind is still running. do returns the
-// member and whether the probe failed.
-func once(flying *sync.WaitGroup, f *flight, op string, sink ProbeSink, do func() (cluster.ID, bool)) {
+// start starts a probe unless one of its kind is still running.
+func (p *prober) start(ctx context.Context, e *endpoint, f *flight, op string) {
 	if !f.busy.CompareAndSwap(false, true) {
 		f.skipped.Add(1)
 		return
 	}
-	flying.Go(func() {
+	p.flying.Go(func() {
 		defer f.busy.Store(false)
 		f.skipped.Store(0)
-		if member, failed := do(); failed {
-			for range f.skipped.Load() {
-				sink.Fail(member, op, cluster.ReasonTimeout)
-			}
-		}
+		p.probe(ctx, e, f, op)
 	})
 }
 
-func (c *Observer) probeRead(ctx context.Context, e *endpoint, op string, timeout time.Duration, sink ProbeSink) (member cluster.ID, failed bool) {
+// probe takes one sample, or counts a failure.
+func (p *prober) probe(ctx context.Context, e *endpoint, f *flight, op string) {
 	e.mu.Lock()
-	member = e.last.Member
+	member, learner := e.last.Member, e.learner
 	e.mu.Unlock()
+	if learner && op == OpWrite {
+		return
+	}
+	timeout := p.c.opts.LinearizableTimeout
+	if op == OpReadSerializable {
+		timeout = p.c.opts.LocalTimeout
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	var start time.Time
+	var err error
+	if op == OpWrite {
+		start, err = p.writer.put(ctx, e)
+	} else {
+		start, err = e.read(ctx, op == OpReadSerializable)
+	}
+	switch took := time.Since(start); {
+	case err == nil, op == OpReadLinearizable && etcd.FailureOf(err, nil, 0).Reason == cluster.ReasonDenied:
+		p.sink.Sample(member, op, start, took)
+	case p.c.ctx.Err() != nil, ctx.Err() == context.Canceled: // it failed because we are stopping
+	default:
+		p.sink.Fail(member, op, e.Failure(err, start).Reason)
+		for range f.skipped.Load() {
+			p.sink.Fail(member, op, cluster.ReasonTimeout)
+		}
+	}
+}
+
+// read makes the request of a read probe, and returns when it was sent.
+func (e *endpoint) read(ctx context.Context, serializable bool) (time.Time, error) {
 	start, tries := time.Now(), 0
 	read := func(ctx context.Context) error {
 		if tries == 0 { // latency includes an election, but not a login
 			start = time.Now()
 		}
-		_, err := e.KV.Range(ctx, &pb.RangeRequest{
-			Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: op == OpReadSerializable,
-		})
+		_, err := e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: serializable})
 		return err
 	}
 	err := e.Call(ctx, read)
 	for err != nil && etcd.LeaderChanged(err.Error()) {
 		if !etcd.Sleep(ctx, 20*time.Millisecond) { // clients retry too
-			err = ctx.Err()
-			break
+			return start, ctx.Err()
 		}
 		tries++
 		err = e.Call(ctx, read)
 	}
-	if took := time.Since(start); err == nil || etcd.FailureOf(err, nil, 0).Reason == cluster.ReasonDenied && op == OpReadLinearizable {
-		sink.Sample(member, op, start, took)
-		return member, false
-	}
-	return member, report(c.ctx, ctx, e, err, start, member, op, sink)
-}
-
-// report counts a failed probe, unless it failed because we are stopping.
-func report(client, ctx context.Context, e *endpoint, err error, start time.Time, member cluster.ID, op string, sink ProbeSink) bool {
-	if client.Err() != nil || ctx.Err() == context.Canceled {
-		return false
-	}
-	sink.Fail(member, op, e.Failure(err, start).Reason)
-	return true
+	return start, err
 }
 
 // writer is the write probe. It always writes the same key, under a lease that
@@ -235,31 +239,20 @@ type writer struct {
 
 const leaseTTL = 60 * time.Second
 
-func (w *writer) probe(ctx context.Context, e *endpoint, sink ProbeSink) (member cluster.ID, failed bool) {
-	e.mu.Lock()
-	member, learner := e.last.Member, e.learner
-	e.mu.Unlock()
-	if learner {
-		return member, false
-	}
-	ctx, cancel := context.WithTimeout(ctx, w.c.opts.LinearizableTimeout)
-	defer cancel()
+// put makes the request of a write probe, and returns when it was sent.
+func (w *writer) put(ctx context.Context, e *endpoint) (time.Time, error) {
 	start := time.Now()
-	err := w.renew(ctx, e)
-	if err == nil {
-		err = e.Call(ctx, func(ctx context.Context) error {
-			start = time.Now()
-			_, err := e.KV.Put(ctx, &pb.PutRequest{
-				Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
-			})
-			return err
+	if err := w.renew(ctx, e); err != nil {
+		return start, err
+	}
+	err := e.Call(ctx, func(ctx context.Context) error {
+		start = time.Now()
+		_, err := e.KV.Put(ctx, &pb.PutRequest{
+			Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
 		})
-	}
-	if err != nil {
-		return member, report(w.c.ctx, ctx, e, err, start, member, OpWrite, sink)
-	}
-	sink.Sample(member, OpWrite, start, time.Since(start))
-	return member, false
+		return err
+	})
+	return start, err
 }
 
 // renew takes a new lease once half the TTL of the old one has passed. The next
