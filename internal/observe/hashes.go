@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -51,15 +50,15 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		hashes []cluster.Hash
 		errs   []error
 	)
-	for _, t := range c.hashTargets(v.Leader.Leader) {
-		if label[t.member] == "" {
+	for _, t := range c.leaderLast(v.Leader.Leader) {
+		if label[t.Member] == "" {
 			continue
 		}
 		h, slow, err := c.hash(ctx, t, revision)
 		switch {
 		case errors.Is(err, rpctypes.ErrCompacted):
 			return hashes, ErrCompacted
-		case err == nil && h.Member == t.member:
+		case err == nil && h.Member == t.Member:
 			h.Label = label[h.Member]
 			hashes = append(hashes, h)
 			continue
@@ -74,32 +73,23 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 	return hashes, errors.Join(errs...)
 }
 
-// hashTarget is a member and the endpoint at which to ask it.
-type hashTarget struct {
-	*endpoint
-	member cluster.ID
-}
-
-// hashTargets lists the members that have ever answered, the leader last.
-func (c *Observer) hashTargets(leader cluster.ID) []hashTarget {
-	var followers, last []hashTarget
-	for _, e := range c.targets() {
-		e.mu.Lock()
-		t := hashTarget{e, e.last.Member}
-		e.mu.Unlock()
-		if t.member == leader {
-			last = append(last, t)
+// leaderLast lists the members that have ever answered, the leader last.
+func (c *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
+	var followers, last []MemberEndpoint
+	for _, m := range c.Members() {
+		if m.Member == leader {
+			last = append(last, m)
 		} else {
-			followers = append(followers, t)
+			followers = append(followers, m)
 		}
 	}
-	return slices.Concat(followers, last)
+	return append(followers, last...)
 }
 
 // hash also reports whether the member took too long.
-func (c *Observer) hash(ctx context.Context, t hashTarget, revision int64) (h cluster.Hash, slow bool, err error) {
+func (c *Observer) hash(ctx context.Context, t MemberEndpoint, revision int64) (h cluster.Hash, slow bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.hashTimeout)
 	defer cancel()
-	h, err = t.HashKV(ctx, revision)
+	h, err = t.Conn.HashKV(ctx, revision)
 	return h, ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded, err
 }

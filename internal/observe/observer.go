@@ -26,7 +26,7 @@ const (
 	maxLearned = 32
 )
 
-// Options of an Observer. Zero timeouts and limits mean the defaults.
+// Options of an Observer. Zero timeouts mean the defaults.
 type Options struct {
 	Cluster config.Cluster
 	Logger  *slog.Logger
@@ -37,7 +37,6 @@ type Options struct {
 
 	LocalTimeout        time.Duration // of Status and MemberList; default 2 s
 	LinearizableTimeout time.Duration // of the linearizable read; default 5 s
-	MaxMembers          int           // that are kept from a member list; default 200
 
 	resolver    *net.Resolver // nil means the system's; tests set their own
 	control     etcd.Control  // see etcd.Options
@@ -89,7 +88,6 @@ type Observer struct {
 func New(o Options) (*Observer, error) {
 	o.LocalTimeout = cmp.Or(o.LocalTimeout, etcd.LocalTimeout)
 	o.LinearizableTimeout = cmp.Or(o.LinearizableTimeout, etcd.LinearizableTimeout)
-	o.MaxMembers = cmp.Or(o.MaxMembers, maxMembers)
 	o.hashTimeout = cmp.Or(o.hashTimeout, maxHashTime)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	dialer, err := etcd.NewDialer(etcd.Options{

@@ -384,7 +384,7 @@ func (r *round) askListOrAnother(ctx context.Context, first *question) {
 
 // askList asks for the member list and reports whether it got one.
 func (r *round) askList(ctx context.Context, q *question) bool {
-	l, fail := q.e.MemberList(ctx, r.c.opts.MaxMembers)
+	l, fail := q.e.MemberList(ctx, maxMembers)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if fail != nil {
