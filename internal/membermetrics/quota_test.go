@@ -39,10 +39,10 @@ func TestQuotaOfReleases(t *testing.T) {
 			for _, m := range members {
 				if r.read {
 					etcdtest.Eventually(t, readTimeout, "quota from metrics", func() bool {
-						got, ok := c.Quota(m.ID)
-						return ok && got == quota
+						got := c.Quota(m.ID)
+						return got.OK && got.V == quota
 					})
-				} else if _, ok := c.Quota(m.ID); ok {
+				} else if c.Quota(m.ID).OK {
 					t.Errorf("%s: metrics were read although Status has the quota", m.Label)
 				}
 			}
@@ -79,18 +79,18 @@ func TestOneReadingForDigestAndQuota(t *testing.T) {
 		r.background.Wait()
 		r.RefreshQuotas(t.Context(), missing)
 		r.background.Wait()
-		if q, ok := r.Quota(member); !ok || q != 1e9 || requests.Load() != 1 {
-			t.Errorf("%s: quota %v (known: %v) after %d requests", name, q, ok, requests.Load())
+		if q := r.Quota(member); !q.OK || q.V != 1e9 || requests.Load() != 1 {
+			t.Errorf("%s: quota %v (known: %v) after %d requests", name, q.V, q.OK, requests.Load())
 		}
 		if digests := len(r.Members()); (digests == 1) != (name != "quota") {
 			t.Errorf("%s: %d digests", name, digests)
 		}
 		r.Follow([]Target{{URL: base + "/elsewhere", Member: member}}, nil)
-		if _, ok := r.Quota(member); !ok {
+		if !r.Quota(member).OK {
 			t.Errorf("%s: the quota is lost when the URL of the member changes", name)
 		}
 		r.Follow(nil, []cluster.ID{1})
-		if _, ok := r.Quota(member); ok {
+		if r.Quota(member).OK {
 			t.Errorf("%s: the quota of a removed member is kept", name)
 		}
 	}

@@ -143,11 +143,10 @@ func (r *Reader) Members() []Metrics {
 func hostOf(canonical string) string { return canonical[:strings.LastIndexByte(canonical, ':')] }
 
 // Quota is the space quota from the latest metrics of a member, in bytes; +Inf for no limit.
-func (r *Reader) Quota(id cluster.ID) (float64, bool) {
+func (r *Reader) Quota(id cluster.ID) cluster.Opt[float64] {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q := r.quotas[id].bytes
-	return q.V, q.OK
+	return r.quotas[id].bytes
 }
 
 // Digests returns the latest metrics of the members whose last request succeeded.
@@ -166,8 +165,7 @@ func (r *Reader) Quotas(members []cluster.Member, configured int64) map[cluster.
 	quotas := map[cluster.ID]cluster.Quota{}
 	for i := range members {
 		m := &members[i]
-		bytes, known := r.Quota(m.ID)
-		if q := cluster.QuotaOf(m.Status, cluster.Opt[float64]{V: bytes, OK: known}, configured); q.OK {
+		if q := cluster.QuotaOf(m.Status, r.Quota(m.ID), configured); q.OK {
 			quotas[m.ID] = q.V
 		}
 	}

@@ -159,7 +159,7 @@ func TestMetricsURLsWithoutDigests(t *testing.T) {
 	etcdtest.Eventually(t, 10*time.Second, "the quota of every member is known", func() bool {
 		c.refreshQuotas(t.Context())
 		for _, s := range f.Servers() {
-			if q, ok := c.Quota(cluster.ID(s.ID)); !ok || q != 1e9 {
+			if q := c.Quota(cluster.ID(s.ID)); !q.OK || q.V != 1e9 {
 				return false
 			}
 		}

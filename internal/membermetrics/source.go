@@ -41,7 +41,7 @@ type source struct {
 
 	// The Reader's mu guards what follows.
 	member  cluster.ID // 0 while it is unknown
-	control func(ctx context.Context, network, address string, raw syscall.RawConn) error
+	control etcd.Control
 	conn    *etcd.Conn        // see Target
 	apart   bool              // the metrics are not served over conn
 	latest  Metrics           // zero before the first attempt to read a digest
