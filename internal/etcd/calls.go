@@ -149,10 +149,8 @@ func (c *Conn) explain(f *cluster.Failure) *cluster.Failure {
 
 // Sleep waits for d and returns true, or returns false if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false
