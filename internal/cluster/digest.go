@@ -60,11 +60,18 @@ func (d Digest) Increase(since Digest, name string) Opt[float64] {
 	return Known(to.V - from.V)
 }
 
+// DigestIncrease is how much a histogram grew between two digests.
+type DigestIncrease struct {
+	Buckets []DigestBucket // ascending and cumulative
+	Count   uint64
+	Sum     float64
+}
+
 // HistogramIncrease is how much the histogram with that name grew since an earlier
 // digest of the same member, summed over its series. Series that were reset in
 // between are left out.
-func (d Digest) HistogramIncrease(since Digest, name string) DigestHistogram {
-	var increase DigestHistogram
+func (d Digest) HistogramIncrease(since Digest, name string) DigestIncrease {
+	var increase DigestIncrease
 	for _, after := range d.Histograms {
 		if after.Name != name {
 			continue
@@ -83,32 +90,32 @@ func (d Digest) HistogramIncrease(since Digest, name string) DigestHistogram {
 }
 
 // add adds the growth of one series. All series of one name have the same buckets.
-func (h *DigestHistogram) add(before, after DigestHistogram) {
-	if h.Buckets == nil {
+func (i *DigestIncrease) add(before, after DigestHistogram) {
+	if i.Buckets == nil {
 		for _, b := range after.Buckets {
-			h.Buckets = append(h.Buckets, DigestBucket{Upper: b.Upper})
+			i.Buckets = append(i.Buckets, DigestBucket{Upper: b.Upper})
 		}
 	}
-	for n := range min(len(h.Buckets), len(after.Buckets)) {
+	for n := range min(len(i.Buckets), len(after.Buckets)) {
 		gained := after.Buckets[n].Count
 		if n < len(before.Buckets) {
 			gained -= min(gained, before.Buckets[n].Count)
 		}
-		h.Buckets[n].Count += gained
+		i.Buckets[n].Count += gained
 	}
-	h.Count += after.Count - before.Count
-	h.Sum += after.Sum - before.Sum
+	i.Count += after.Count - before.Count
+	i.Sum += after.Sum - before.Sum
 }
 
 // Quantile is the upper bound of the bucket that contains the quantile q; a
 // histogram cannot say more. It is unknown if there are too few observations (at
 // least one must lie above q), or if q falls into the +Inf bucket.
-func (h DigestHistogram) Quantile(q float64) Opt[float64] {
-	if float64(h.Count)*(1-q) < 1-1e-9 {
+func (i DigestIncrease) Quantile(q float64) Opt[float64] {
+	if float64(i.Count)*(1-q) < 1-1e-9 {
 		return Opt[float64]{}
 	}
-	for _, b := range h.Buckets {
-		if float64(b.Count) >= q*float64(h.Count) {
+	for _, b := range i.Buckets {
+		if float64(b.Count) >= q*float64(i.Count) {
 			return Known(b.Upper)
 		}
 	}
