@@ -86,7 +86,7 @@ func (m *Member) direct() string { return m.c.clientScheme() + m.clientAddr }
 func (m *Member) call(ctx context.Context, limit time.Duration, f func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if m.isLearner() && m.c.rootPassword() != "" {
+	if m.learner.Load() && m.c.rootPassword() != "" {
 		return m.callLearner(ctx, f)
 	}
 	cl, err := m.c.Dial(ctx, m.direct())
@@ -131,7 +131,7 @@ func (m *Member) answers(ctx context.Context) error {
 // serves returns nil if the member is fully functional, and stores its ID.
 func (m *Member) serves(ctx context.Context) error {
 	var opts []clientv3.OpOption
-	if m.isLearner() {
+	if m.learner.Load() {
 		opts = append(opts, clientv3.WithSerializable())
 	}
 	return m.call(ctx, callTimeout, func(ctx context.Context, cl *clientv3.Client) error {
@@ -145,9 +145,7 @@ func (m *Member) serves(ctx context.Context) error {
 
 // setID stores the member's ID, by which the proxies recognize its connections.
 func (m *Member) setID(id uint64) {
-	m.mu.Lock()
-	m.id = id
-	m.mu.Unlock()
+	m.id.Store(id)
 	m.c.net.introduce(id, m.index)
 }
 

@@ -53,7 +53,7 @@ func (c *Cluster) flags(m *Member) []string {
 func (c *Cluster) initialCluster() string {
 	var pairs []string
 	for _, m := range c.Members() {
-		if !m.isRemoved() {
+		if !m.removed.Load() {
 			pairs = append(pairs, m.name+"="+m.PeerURL())
 		}
 	}

@@ -37,9 +37,7 @@ func (m *Member) Launch(flags ...string) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.process = p
+	m.process.Store(p)
 	return nil
 }
 
@@ -86,7 +84,7 @@ func (m *Member) restart(ctx context.Context, ready func(context.Context) error,
 // await calls ready until it succeeds, the member's process ends, or ctx ends.
 // It gives up after a minute.
 func (m *Member) await(ctx context.Context, ready func(context.Context) error) error {
-	p := m.current()
+	p := m.process.Load()
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	go func() {

@@ -134,7 +134,7 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 func (c *Cluster) voters() []*Member {
 	var all []*Member
 	for _, m := range c.Members() {
-		if m.Running() && !m.isLearner() {
+		if m.Running() && !m.learner.Load() {
 			all = append(all, m)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
@@ -29,11 +29,10 @@ type Member struct {
 	joining              []string // see Join
 	clientLink, peerLink *proxy   // nil without proxies
 
-	mu      sync.Mutex // guards the fields below
-	id      uint64
-	process *process // nil before the first start
-	learner bool
-	removed bool // from the member list
+	id      atomic.Uint64
+	process atomic.Pointer[process] // nil before the first start
+	learner atomic.Bool
+	removed atomic.Bool // from the member list
 }
 
 // newMember reserves addresses for a new member. Clients reach it at port, or
@@ -81,15 +80,11 @@ func (m *Member) Index() int { return m.index }
 func (m *Member) Name() string { return m.name }
 
 // ID returns the member's ID in the cluster.
-func (m *Member) ID() uint64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.id
-}
+func (m *Member) ID() uint64 { return m.id.Load() }
 
 // PID returns the member's process ID, 0 before its first start.
 func (m *Member) PID() int {
-	if p := m.current(); p != nil {
+	if p := m.process.Load(); p != nil {
 		return p.cmd.Process.Pid
 	}
 	return 0
@@ -130,27 +125,9 @@ func (m *Member) PeerURL() string {
 	return m.c.peerScheme() + m.peerAddr
 }
 
-func (m *Member) current() *process {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.process
-}
-
-func (m *Member) isRemoved() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.removed
-}
-
-func (m *Member) isLearner() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.learner
-}
-
 // Running reports whether the member has a process, frozen or not.
 func (m *Member) Running() bool {
-	p := m.current()
+	p := m.process.Load()
 	return p != nil && p.running()
 }
 
@@ -160,7 +137,7 @@ func (m *Member) Kill() error {
 	if !m.Running() {
 		return nil
 	}
-	return m.current().kill()
+	return m.process.Load().kill()
 }
 
 // Stop ends the member's process with SIGTERM, as an init system does, and
@@ -174,7 +151,7 @@ func (m *Member) Stop(ctx context.Context) error {
 		return err
 	}
 	select {
-	case <-m.current().done:
+	case <-m.process.Load().done:
 		return nil
 	case <-ctx.Done():
 		return errors.Join(fmt.Errorf("stop %s: %w", m.name, ctx.Err()), m.Kill())
@@ -198,7 +175,7 @@ func (m *Member) signal(send func(*os.Process) error) error {
 	if !m.Running() {
 		return fmt.Errorf("%s does not run", m.name)
 	}
-	if err := send(m.current().cmd.Process); err != nil {
+	if err := send(m.process.Load().cmd.Process); err != nil {
 		return fmt.Errorf("signal %s: %w", m.name, err)
 	}
 	return nil

@@ -27,7 +27,7 @@ func (c *Cluster) grow(ctx context.Context, learner bool) (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.learner = learner
+	m.learner.Store(learner)
 	id, err := c.add(ctx, m.PeerURL(), learner)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,8 @@ func (c *Cluster) NewLearner() (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.learner, m.state = true, "existing"
+	m.state = "existing"
+	m.learner.Store(true)
 	return m, nil
 }
 
@@ -81,7 +82,7 @@ func (c *Cluster) AddUnstartedVoter(ctx context.Context) (uint64, error) {
 	c.unstarted = append(c.unstarted, unstarted{id, peerURL})
 	c.mu.Unlock()
 	return id, each(c.Members(), func(m *Member) error {
-		if m.isLearner() {
+		if m.learner.Load() {
 			return nil // does not answer such questions
 		}
 		return m.await(ctx, func(ctx context.Context) error { return m.lists(ctx, id) })
@@ -142,9 +143,7 @@ func (c *Cluster) RemoveMember(ctx context.Context, i int) error {
 	if err != nil {
 		return fmt.Errorf("remove %s: %w", m.name, err)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.removed = true
+	m.removed.Store(true)
 	return nil
 }
 
@@ -164,9 +163,7 @@ func (c *Cluster) ReplaceMember(ctx context.Context, i int) error {
 		return err
 	}
 	m.setID(id)
-	m.mu.Lock()
-	m.removed = false
-	m.mu.Unlock()
+	m.removed.Store(false)
 	return c.Rejoin(ctx, i)
 }
 
@@ -196,9 +193,7 @@ func (c *Cluster) Promote(ctx context.Context, i int) error {
 			return err
 		})
 		if err == nil {
-			m.mu.Lock()
-			defer m.mu.Unlock()
-			m.learner = false
+			m.learner.Store(false)
 			return nil
 		}
 		if pause(ctx) != nil {

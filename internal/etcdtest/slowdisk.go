@@ -14,7 +14,7 @@ import (
 // restart. It works only on Linux, for members that use the etcd linked into
 // this binary and sync to disk (Options.Fsync).
 func (m *Member) SlowDisk(delay time.Duration) error {
-	p := m.current()
+	p := m.process.Load()
 	switch {
 	case !m.c.o.Fsync:
 		return fmt.Errorf("slow down the disk of %s: the cluster was started without Options.Fsync", m.name)

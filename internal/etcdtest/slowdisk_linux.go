@@ -2,7 +2,7 @@ package etcdtest
 
 import (
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 	"unsafe"
 
@@ -13,15 +13,12 @@ import (
 // write-ahead log and its database wait for fdatasync. This requires neither
 // privileges nor a special file system.
 type disk struct {
-	mu          sync.Mutex // guards what follows
-	intercepted bool       // fdatasync is being intercepted
-	delay       time.Duration
+	intercepted bool         // fdatasync is being intercepted
+	delay       atomic.Int64 // a time.Duration
 }
 
-// slow delays each fdatasync of this process from now on.
+// slow delays each fdatasync of this process from now on. Calls must not overlap.
 func (d *disk) slow(delay time.Duration) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	if !d.intercepted {
 		listener, err := listenFdatasync()
 		if err != nil {
@@ -30,7 +27,7 @@ func (d *disk) slow(delay time.Duration) error {
 		d.intercepted = true
 		go d.serve(listener)
 	}
-	d.delay = delay
+	d.delay.Store(int64(delay))
 	return nil
 }
 
@@ -86,10 +83,7 @@ func (d *disk) serve(listener int) {
 		default:
 			fatal(fmt.Errorf("receive a system call: %w", errno))
 		}
-		d.mu.Lock()
-		delay := d.delay
-		d.mu.Unlock()
-		time.AfterFunc(delay, func() {
+		time.AfterFunc(time.Duration(d.delay.Load()), func() {
 			v := verdict{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
 			// This fails if the caller has ended, which does not matter.
 			_, _, _ = unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&v)))
