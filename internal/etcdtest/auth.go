@@ -2,7 +2,6 @@ package etcdtest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -88,12 +87,7 @@ func (m *Member) callLearner(ctx context.Context, f func(context.Context, *clien
 	}
 	defer cl.Close()
 	ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
-	for {
-		err := f(ctx, cl)
-		if !errors.Is(err, rpctypes.ErrInvalidAuthToken) || pause(ctx) != nil {
-			return err
-		}
-	}
+	return retry(ctx, rpctypes.ErrInvalidAuthToken, func() error { return f(ctx, cl) })
 }
 
 // login returns a token of root.

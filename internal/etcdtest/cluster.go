@@ -84,12 +84,7 @@ func (c *Cluster) start(ctx context.Context) error {
 		}
 		c.addMember(m)
 	}
-	for _, m := range c.Members() {
-		if err := m.Launch(); err != nil {
-			return err
-		}
-	}
-	if err := each(c.Members(), func(m *Member) error { return m.await(ctx, m.serves) }); err != nil {
+	if err := boot(ctx, c.Members()...); err != nil {
 		return err
 	}
 	for range c.o.Learners {

@@ -67,18 +67,22 @@ func (m *Member) restart(ctx context.Context, ready func(context.Context) error,
 	if err := m.Kill(); err != nil {
 		return err
 	}
-	for {
+	return retry(ctx, errPortTaken, func() error { // the port may soon be free again
 		if err := m.Launch(flags...); err != nil {
 			return err
 		}
-		err := m.await(ctx, ready)
-		if !errors.Is(err, errPortTaken) {
-			return err
-		}
-		if pause(ctx) != nil { // the port may soon be free again
+		return m.await(ctx, ready)
+	})
+}
+
+// boot starts all members before it waits until they serve, as none does without a quorum.
+func boot(ctx context.Context, members ...*Member) error {
+	for _, m := range members {
+		if err := m.Launch(); err != nil {
 			return err
 		}
 	}
+	return each(members, func(m *Member) error { return m.await(ctx, m.serves) })
 }
 
 // await calls ready until it succeeds, the member's process ends, or ctx ends.
@@ -87,13 +91,7 @@ func (m *Member) await(ctx context.Context, ready func(context.Context) error) e
 	p := m.process.Load()
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	go func() {
-		select {
-		case <-p.done:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	defer context.AfterFunc(p.alive, cancel)()
 	for {
 		err := ready(ctx)
 		switch {
@@ -108,13 +106,20 @@ func (m *Member) await(ctx context.Context, ready func(context.Context) error) e
 	}
 }
 
+// retry calls f again while it fails with that error, until ctx ends. It returns the last error of f.
+func retry(ctx context.Context, passing error, f func() error) error {
+	for {
+		if err := f(); !errors.Is(err, passing) || pause(ctx) != nil {
+			return err
+		}
+	}
+}
+
 // pause waits for one poll interval, or until ctx ends, and then returns its
 // error.
 func pause(ctx context.Context) error {
-	timer := time.NewTimer(pollInterval)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(pollInterval):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

@@ -151,7 +151,7 @@ func (m *Member) Stop(ctx context.Context) error {
 		return err
 	}
 	select {
-	case <-m.process.Load().done:
+	case <-m.process.Load().alive.Done():
 		return nil
 	case <-ctx.Done():
 		return errors.Join(fmt.Errorf("stop %s: %w", m.name, ctx.Err()), m.Kill())

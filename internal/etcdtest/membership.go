@@ -59,10 +59,7 @@ func (c *Cluster) NewLearner() (*Member, error) {
 func (m *Member) Join(ctx context.Context, flags ...string) error {
 	m.joining = flags
 	m.c.addMember(m)
-	if err := m.Launch(); err != nil {
-		return err
-	}
-	return m.await(ctx, m.serves)
+	return boot(ctx, m)
 }
 
 // AddUnstartedVoter adds a voting member without a process and returns its ID.
@@ -175,10 +172,7 @@ func (c *Cluster) Rejoin(ctx context.Context, i int) error {
 		return fmt.Errorf("empty %s: %w", m.name, err)
 	}
 	m.state = "existing"
-	if err := m.Launch(); err != nil {
-		return err
-	}
-	return m.await(ctx, m.serves)
+	return boot(ctx, m)
 }
 
 // Promote promotes learner i to a voting member, and first waits until it has
@@ -207,12 +201,7 @@ func (c *Cluster) Promote(ctx context.Context, i int) error {
 func (c *Cluster) steadily(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	for {
-		err := c.through(ctx, f)
-		if !errors.Is(err, rpctypes.ErrUnhealthy) || pause(ctx) != nil {
-			return err
-		}
-	}
+	return retry(ctx, rpctypes.ErrUnhealthy, func() error { return c.through(ctx, f) })
 }
 
 // through runs f with a client of the leader, bypassing proxies. Membership

@@ -2,6 +2,7 @@ package etcdtest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,10 +16,10 @@ import (
 
 // process is a started member, gateway or proxy.
 type process struct {
-	cmd  *exec.Cmd
-	life io.WriteCloser // tells the child when this process has ended; also carries commands
-	log  string         // path of its log
-	done chan struct{}  // closed when it has ended
+	cmd   *exec.Cmd
+	pipe  io.WriteCloser  // tells the child when this process has ended; also carries commands
+	log   string          // path of its log
+	alive context.Context // ends with the process
 }
 
 // launch runs etcd with args, using binary, or this binary if that is empty.
@@ -43,16 +44,19 @@ func launch(binary string, args []string, logPath string) (*process, error) {
 	defer log.Close() // the child has a copy
 	cmd := exec.Command(binary, args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = env, log, log
-	life, err := cmd.StdinPipe()
+	pipe, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("make pipe: %w", err)
 	}
 	if err := StartCommand(cmd); err != nil {
-		return nil, errors.Join(fmt.Errorf("start %s: %w", binary, err), life.Close())
+		return nil, errors.Join(fmt.Errorf("start %s: %w", binary, err), pipe.Close())
 	}
-	p := &process{cmd: cmd, life: life, log: logPath, done: make(chan struct{})}
-	go p.wait()
-	return p, nil
+	alive, ended := context.WithCancel(context.Background())
+	go func() {
+		defer ended()
+		_ = cmd.Wait() // closes the pipe; how it ended is in cmd.ProcessState
+	}()
+	return &process{cmd: cmd, pipe: pipe, log: logPath, alive: alive}, nil
 }
 
 // environ returns our environment without variables that etcd would interpret
@@ -67,26 +71,14 @@ func environ() []string {
 	return env
 }
 
-func (p *process) wait() {
-	_ = p.cmd.Wait() // closes the pipe; how it ended is in cmd.ProcessState
-	close(p.done)
-}
-
-func (p *process) running() bool {
-	select {
-	case <-p.done:
-		return false
-	default:
-		return true
-	}
-}
+func (p *process) running() bool { return p.alive.Err() == nil }
 
 // kill kills the process immediately, frozen or not, and waits for its end.
 func (p *process) kill() error {
 	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("kill process %d: %w", p.cmd.Process.Pid, err)
 	}
-	<-p.done
+	<-p.alive.Done()
 	return nil
 }
 

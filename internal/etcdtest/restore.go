@@ -61,10 +61,5 @@ func (c *Cluster) Restore(ctx context.Context, path string, indices ...int) erro
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", path, err)
 	}
-	for _, m := range members {
-		if err := m.Launch(); err != nil {
-			return err
-		}
-	}
-	return each(members, func(m *Member) error { return m.await(ctx, m.serves) })
+	return boot(ctx, members...)
 }

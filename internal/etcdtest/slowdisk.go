@@ -24,7 +24,7 @@ func (m *Member) SlowDisk(delay time.Duration) error {
 		return fmt.Errorf("slow down the disk of %s: it does not run", m.name)
 	}
 	before := answers(m.log)
-	if _, err := fmt.Fprintln(p.life, delay); err != nil {
+	if _, err := fmt.Fprintln(p.pipe, delay); err != nil {
 		return fmt.Errorf("slow down the disk of %s: %w", m.name, err)
 	}
 	for end := time.Now().Add(startLimit); time.Now().Before(end) && p.running(); time.Sleep(pollInterval) {
