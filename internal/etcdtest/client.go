@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -72,9 +73,7 @@ func (c *Cluster) Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	// The test's context ends before its cleanup functions, which may still
 	// read.
 	cl, err := c.Dial(context.WithoutCancel(t.Context()), endpoints...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	OK(t, err)
 	t.Cleanup(func() { _ = cl.Close() })
 	return cl
 }
@@ -163,10 +162,8 @@ func (c *Cluster) Leader(ctx context.Context) (int, error) {
 		leads[m.index] = err == nil && status.Leader == status.Header.MemberId && m.Read(ctx) == nil
 		return nil
 	})
-	for i, yes := range leads {
-		if yes {
-			return i, nil
-		}
+	if i := slices.Index(leads, true); i >= 0 {
+		return i, nil
 	}
 	return -1, ErrNoLeader
 }

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,10 +60,7 @@ func startOnce(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
 	// Members of two clusters must not mistake each other for their own.
-	c := &Cluster{o: o, dir: dir, token: filepath.Base(dir), net: newNetwork()}
-	if o.Token != "" {
-		c.token = o.Token
-	}
+	c := &Cluster{o: o, dir: dir, token: cmp.Or(o.Token, filepath.Base(dir)), net: newNetwork()}
 	if err := c.start(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -78,7 +76,7 @@ func (c *Cluster) start(ctx context.Context) error {
 		c.net.tls = c.certs.forPeers
 	}
 	for i := range c.o.Members {
-		m, err := c.newMember(i, c.o.Names[i], c.o.clientPort(i))
+		m, err := c.newMember(i, at(c.o.ClientPorts, i))
 		if err != nil {
 			return err
 		}
@@ -140,6 +138,11 @@ func (c *Cluster) Members() []*Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.members)
+}
+
+// voters returns the running voting members.
+func (c *Cluster) voters() []*Member {
+	return slices.DeleteFunc(c.Members(), func(m *Member) bool { return !m.Running() || m.learner.Load() })
 }
 
 // Member returns member i, counted from 0.

@@ -96,9 +96,7 @@ func New(t testing.TB, o Options) *Cluster {
 	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
 	defer cancel()
 	c, err := Start(ctx, o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	OK(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(c.logs())

@@ -2,6 +2,7 @@ package etcdtest
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,12 +41,7 @@ func (c *Cluster) flags(m *Member) []string {
 	if m.metricsAddr != "" {
 		f = append(f, "--listen-metrics-urls=http://"+m.metricsAddr)
 	}
-	f = append(f, c.tlsFlags()...)
-	f = append(f, c.o.ExtraFlags...)
-	if m.index < len(c.o.MemberFlags) {
-		f = append(f, c.o.MemberFlags[m.index]...)
-	}
-	return append(f, m.joining...)
+	return slices.Concat(f, c.tlsFlags(), c.o.ExtraFlags, at(c.o.MemberFlags, m.index), m.joining)
 }
 
 // initialCluster returns the member list at the time a member first starts.

@@ -136,7 +136,7 @@ func (c *Cluster) CloneDataDir(ctx context.Context, i int) (*Member, error) {
 	if m.Running() {
 		return nil, fmt.Errorf("clone %s: it runs", m.name)
 	}
-	clone, err := c.newMember(m.index, m.name, 0)
+	clone, err := c.newMember(m.index, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -130,17 +130,6 @@ func (c *Cluster) RaiseNoSpace(ctx context.Context) error {
 	})
 }
 
-// voters returns the running voting members.
-func (c *Cluster) voters() []*Member {
-	var all []*Member
-	for _, m := range c.Members() {
-		if m.Running() && !m.learner.Load() {
-			all = append(all, m)
-		}
-	}
-	return all
-}
-
 // raise proposes the member's alarm, as the member itself does when it gets a
 // write and its database is full. Sending a write would not always work: the
 // sizes of the members' files differ by a few pages, and after the first alarm

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,9 +38,10 @@ type Member struct {
 
 // newMember reserves addresses for a new member. Clients reach it at port, or
 // at any free port if port is 0.
-func (c *Cluster) newMember(index int, name string, port int) (*Member, error) {
+func (c *Cluster) newMember(index, port int) (*Member, error) {
+	name := cmp.Or(at(c.o.Names, index), fmt.Sprintf("m%d", index))
 	m := &Member{
-		c: c, index: index, name: name, binary: c.o.binary(index), state: "new",
+		c: c, index: index, name: name, binary: cmp.Or(at(c.o.Binaries, index), c.o.Binary), state: "new",
 		dataDir: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log"),
 	}
 	var err error

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -40,11 +42,7 @@ func (c *Cluster) grow(ctx context.Context, learner bool) (*Member, error) {
 // been added there, Join starts it.
 func (c *Cluster) NewLearner() (*Member, error) {
 	i := len(c.Members())
-	name := fmt.Sprintf("m%d", i)
-	if i < len(c.o.Names) {
-		name = c.o.Names[i]
-	}
-	m, err := c.newMember(i, name, c.o.clientPort(i))
+	m, err := c.newMember(i, at(c.o.ClientPorts, i))
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +91,8 @@ func (m *Member) lists(ctx context.Context, id uint64) error {
 		if err != nil {
 			return err
 		}
-		for _, l := range resp.Members {
-			if l.ID == id {
-				return nil
-			}
+		if slices.ContainsFunc(resp.Members, func(l *pb.Member) bool { return l.ID == id }) {
+			return nil
 		}
 		return fmt.Errorf("%s does not list member %x yet", m.name, id)
 	})

@@ -76,9 +76,7 @@ func (c *Cluster) CPU(t testing.TB) time.Duration {
 			continue
 		}
 		u, err := UsageOf(m.PID())
-		if err != nil {
-			t.Fatal(err)
-		}
+		OK(t, err)
 		sum += u.CPU
 	}
 	return sum
@@ -125,9 +123,7 @@ func (c *Cluster) collect(t testing.TB, name string, labels map[string]string) [
 			continue
 		}
 		n, err := m.Metric(context.WithoutCancel(t.Context()), name, labels)
-		if err != nil {
-			t.Fatal(err)
-		}
+		OK(t, err)
 		all = append(all, n)
 	}
 	return all

@@ -41,21 +41,12 @@ type Options struct {
 	MemberFlags [][]string // etcd flags by member index; they override all others
 }
 
-// clientPort returns the port at which clients reach member i; 0 means any free
-// one.
-func (o Options) clientPort(i int) int {
-	if i < len(o.ClientPorts) {
-		return o.ClientPorts[i]
+// at returns the option of member i, or zero if the list ends before it.
+func at[T any](byMember []T, i int) (option T) {
+	if i < len(byMember) {
+		return byMember[i]
 	}
-	return 0
-}
-
-// binary returns the etcd binary for member i; "" means this binary.
-func (o Options) binary(i int) string {
-	if i < len(o.Binaries) && o.Binaries[i] != "" {
-		return o.Binaries[i]
-	}
-	return o.Binary
+	return option
 }
 
 func (o Options) withDefaults() (Options, error) {
@@ -63,9 +54,6 @@ func (o Options) withDefaults() (Options, error) {
 	o.Heartbeat = cmp.Or(o.Heartbeat, 100*time.Millisecond)
 	o.Election = cmp.Or(o.Election, time.Second)
 	o.LogLevel = cmp.Or(o.LogLevel, "warn")
-	for i := len(o.Names); i < o.Members+o.Learners; i++ {
-		o.Names = append(o.Names[:i:i], fmt.Sprintf("m%d", i))
-	}
 	return o, o.validate()
 }
 
