@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 )
@@ -15,7 +16,12 @@ var (
 // Isolate breaks all links between member i and the other members. Clients can
 // still reach it.
 func (c *Cluster) Isolate(i int, f Fault) error {
-	rest := slices.DeleteFunc(c.indices(), func(k int) bool { return k == i })
+	var rest []int
+	for k := range c.Members() {
+		if k != i {
+			rest = append(rest, k)
+		}
+	}
 	return c.Partition([][]int{{i}, rest}, f)
 }
 
@@ -23,59 +29,43 @@ func (c *Cluster) Isolate(i int, f Fault) error {
 // with one member each make a cluster in which no member reaches any other.
 // Members without a group keep all their links. Existing faults stay.
 func (c *Cluster) Partition(groups [][]int, f Fault) error {
-	if !c.o.Proxied {
-		return errNotProxied
-	}
-	if err := c.check(slices.Concat(groups...)...); err != nil {
-		return err
-	}
-	c.net.change(func() {
-		for a, as := range groups {
-			for b, bs := range groups {
-				if a == b {
-					continue
-				}
-				for _, from := range as {
-					for _, to := range bs {
-						c.net.faults[hop{from, to}] = f
-					}
+	return c.changePeers(slices.Concat(groups...), func() {
+		for i, group := range groups {
+			for _, a := range group {
+				for _, b := range slices.Concat(groups[i+1:]...) {
+					c.net.faults[hop{a, b}], c.net.faults[hop{b, a}] = f, f
 				}
 			}
 		}
 	})
-	return nil
 }
 
 // CutOneWay breaks what member `from` sends to member `to`. Unlike a packet
 // filter, it does not affect the other direction.
 func (c *Cluster) CutOneWay(from, to int, f Fault) error {
-	if !c.o.Proxied {
-		return errNotProxied
-	}
-	if err := c.check(from, to); err != nil {
-		return err
-	}
-	c.net.change(func() { c.net.faults[hop{from, to}] = f })
-	return nil
+	return c.changePeers([]int{from, to}, func() { c.net.faults[hop{from, to}] = f })
 }
 
 // Delay delays everything between members, in each direction; 0 ends it.
 func (c *Cluster) Delay(d time.Duration) error {
+	return c.changePeers(nil, func() { c.net.delay = d })
+}
+
+func (c *Cluster) changePeers(indices []int, alter func()) error {
 	if !c.o.Proxied {
 		return errNotProxied
 	}
-	c.net.change(func() { c.net.delay = d })
+	if err := c.check(indices...); err != nil {
+		return err
+	}
+	c.net.change(alter)
 	return nil
 }
 
 // Heal repairs all links between members: no faults and no delay.
 func (c *Cluster) Heal() {
 	c.net.change(func() {
-		for h := range c.net.faults {
-			if h.from != client {
-				delete(c.net.faults, h)
-			}
-		}
+		maps.DeleteFunc(c.net.faults, func(h hop, _ Fault) bool { return h.from != client })
 		c.net.delay = 0
 	})
 }
@@ -115,15 +105,6 @@ func (c *Cluster) changeClient(i int, alter func()) error {
 	}
 	c.net.change(alter)
 	return nil
-}
-
-// indices returns 0, 1, ... for all members.
-func (c *Cluster) indices() []int {
-	var all []int
-	for i := range c.Members() {
-		all = append(all, i)
-	}
-	return all
 }
 
 // check returns an error for an index without a member.

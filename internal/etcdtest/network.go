@@ -2,9 +2,7 @@ package etcdtest
 
 import (
 	"crypto/tls"
-	"maps"
 	"net"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -82,11 +80,13 @@ func (n *network) change(alter func()) {
 // direction in which the connection carries raft messages: for a stream, the
 // receiver opens the connection. The caller holds mu.
 func (n *network) faultOf(c *conn) Fault {
-	dialler, known := n.diallerOf(c)
-	if !known {
+	dialler, known := n.ids[c.peerID]
+	switch {
+	case c.dialler == client:
+		return n.faults[hop{client, c.callee}]
+	case !known:
 		return n.faultOfAll(c.callee)
-	}
-	if c.stream {
+	case c.stream:
 		return n.faults[hop{c.callee, dialler}]
 	}
 	return n.faults[hop{dialler, c.callee}]
@@ -96,7 +96,7 @@ func (n *network) faultOf(c *conn) Fault {
 // lease renewals). They get through unless no peer can reach the member.
 func (n *network) faultOfAll(callee int) Fault {
 	worst := Fault(0)
-	for _, from := range slices.Sorted(maps.Values(n.ids)) {
+	for _, from := range n.ids {
 		if from == callee {
 			continue
 		}
@@ -107,14 +107,6 @@ func (n *network) faultOfAll(callee int) Fault {
 		worst = max(worst, f)
 	}
 	return worst
-}
-
-func (n *network) diallerOf(c *conn) (int, bool) {
-	if c.dialler == client {
-		return client, true
-	}
-	i, known := n.ids[c.peerID]
-	return i, known
 }
 
 // look returns the current state of a connection, and a channel that is closed

@@ -46,13 +46,12 @@ func (p *proxy) pass(in net.Conn) {
 	}
 	defer reset(out)
 	from, to := in, out
-	if p.dialler == anyPeer && p.net.tls != nil {
-		// Peers identify themselves only inside the encrypted connection.
-		from, to = tls.Server(in, p.net.tls), tls.Client(out, p.net.tls)
-	}
 	var sniff *sniffer
 	if p.dialler == anyPeer {
 		sniff = &sniffer{}
+		if p.net.tls != nil { // peers identify themselves only inside the encrypted connection
+			from, to = tls.Server(in, p.net.tls), tls.Client(out, p.net.tls)
+		}
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { c.copy(to, from, sniff) })
