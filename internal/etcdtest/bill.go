@@ -12,11 +12,16 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
+// Usage is the CPU time and memory of a process.
+type Usage struct {
+	CPU time.Duration // since its start
+	RSS int64         // resident bytes, now
+}
+
 // Bill is the cost of one kind of work, added up over a benchmark.
 type Bill struct {
 	c    *Cluster
 	pid  int
-	n    int
 	wall []time.Duration
 	// CPU time used by the worker's process, and by the processes of all
 	// members.
@@ -40,7 +45,6 @@ func (l *Bill) Pay(b *testing.B, n int, pause time.Duration, work func()) {
 	}
 	l.own += l.used(b) - own
 	l.etcd += l.c.CPU(b) - etcd
-	l.n += n
 }
 
 func (l *Bill) used(b *testing.B) time.Duration {
@@ -68,8 +72,8 @@ func (l *Bill) Report(b *testing.B, name string, floor *Bill) {
 		}
 	}
 	add("", func(l *Bill) float64 { return float64(l.middle().Microseconds()) })
-	add("-cpu", func(l *Bill) float64 { return float64(l.own.Microseconds()) / float64(l.n) })
-	add("-etcd-cpu", func(l *Bill) float64 { return float64(l.etcd.Microseconds()) / float64(l.n) })
+	add("-cpu", func(l *Bill) float64 { return float64(l.own.Microseconds()) / float64(len(l.wall)) })
+	add("-etcd-cpu", func(l *Bill) float64 { return float64(l.etcd.Microseconds()) / float64(len(l.wall)) })
 }
 
 func (l *Bill) middle() time.Duration {

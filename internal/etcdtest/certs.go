@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 )
 
 // certs holds the certificates of one cluster.
@@ -60,14 +59,8 @@ func (ca *CA) Config(own KeyPair) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load certificate: %w", err)
 	}
-	raw, err := os.ReadFile(ca.File)
-	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
-	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(raw) {
-		return nil, fmt.Errorf("no certificate in %s", ca.File)
-	}
+	pool.AddCert(ca.signer.Leaf)
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS12,
 		Certificates: []tls.Certificate{cert},

@@ -1,7 +1,9 @@
 package etcdtest
 
 import (
+	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
 	"testing"
 
@@ -36,15 +38,10 @@ func DualPort(t testing.TB) int {
 		OK(t, l.Close())
 	}
 	for {
-		_, p, err := net.SplitHostPort(freeport.For(t))
-		OK(t, err)
-		l, err := net.Listen("tcp", "[::1]:"+p)
-		if err != nil {
-			continue
+		port := netip.MustParseAddrPort(freeport.For(t)).Port()
+		if l, err := net.Listen("tcp", fmt.Sprintf("[::1]:%d", port)); err == nil {
+			OK(t, l.Close())
+			return int(port)
 		}
-		OK(t, l.Close())
-		port, err := strconv.Atoi(p)
-		OK(t, err)
-		return port
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -62,13 +63,7 @@ func launch(binary string, args []string, logPath string) (*process, error) {
 // environ returns our environment without variables that etcd would interpret
 // as flags.
 func environ() []string {
-	var env []string
-	for _, kv := range os.Environ() {
-		if !strings.HasPrefix(kv, "ETCD_") {
-			env = append(env, kv)
-		}
-	}
-	return env
+	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "ETCD_") })
 }
 
 func (p *process) running() bool { return p.alive.Err() == nil }
@@ -113,24 +108,19 @@ func logTail(path string) string {
 	return strings.Join(all[max(0, len(all)-lines):], "")
 }
 
-// spawner starts commands on a single thread that never ends. When the kernel
-// ends children together with their parent, it means the thread that started
-// them, and Go may end its threads at any time.
-var spawner = sync.OnceValue(func() chan<- spawn {
-	in := make(chan spawn)
+// spawner runs functions that start commands on a single thread that never ends.
+// When the kernel ends children together with their parent, it means the thread that
+// started them, and Go may end its threads at any time.
+var spawner = sync.OnceValue(func() chan<- func() {
+	in := make(chan func())
 	go func() {
 		runtime.LockOSThread()
-		for s := range in {
-			s.err <- s.cmd.Start()
+		for start := range in {
+			start()
 		}
 	}()
 	return in
 })
-
-type spawn struct {
-	cmd *exec.Cmd
-	err chan<- error
-}
 
 // StartCommand starts cmd so that it ends with this process (on Linux, however
 // that ends), and does not receive signals from our terminal. The error is that
@@ -138,6 +128,6 @@ type spawn struct {
 func StartCommand(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = childAttr()
 	err := make(chan error)
-	spawner() <- spawn{cmd, err}
+	spawner() <- func() { err <- cmd.Start() }
 	return <-err
 }

@@ -1,9 +1,8 @@
 package etcdtest
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
-	"errors"
 	"os"
 	"slices"
 	"testing"
@@ -44,17 +43,12 @@ func (c *Cluster) defragmentations(t testing.TB) []Trouble {
 	t.Helper()
 	var list []Trouble
 	for _, m := range c.Members() {
-		f, err := os.Open(m.LogFile())
+		log, err := os.ReadFile(m.log)
 		OK(t, err)
-		lines := bufio.NewScanner(f)
-		lines.Buffer(nil, 1<<20)
 		var began time.Time
-		for lines.Scan() {
-			var line struct {
-				TS  string `json:"ts"`
-				Msg string `json:"msg"`
-			}
-			if json.Unmarshal(lines.Bytes(), &line) != nil {
+		for text := range bytes.Lines(log) {
+			var line struct{ TS, Msg string }
+			if json.Unmarshal(text, &line) != nil {
 				continue
 			}
 			at, err := time.Parse("2006-01-02T15:04:05.999999Z0700", line.TS)
@@ -67,7 +61,6 @@ func (c *Cluster) defragmentations(t testing.TB) []Trouble {
 				began = time.Time{}
 			}
 		}
-		OK(t, errors.Join(lines.Err(), f.Close()))
 	}
 	slices.SortFunc(list, func(a, b Trouble) int { return a.From.Compare(b.From) })
 	return list

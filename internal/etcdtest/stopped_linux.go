@@ -17,8 +17,7 @@ func stopped(pid int) error {
 		}
 		// The state follows the name, which is in parentheses and may contain
 		// any character.
-		_, rest, _ := bytes.Cut(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" "))
-		if len(rest) > 0 && rest[0] == 'T' {
+		if bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T")) {
 			return nil
 		}
 	}

@@ -5,14 +5,7 @@ package etcdtest
 import (
 	"errors"
 	"runtime"
-	"time"
 )
-
-// Usage is the CPU time and memory of a process.
-type Usage struct {
-	CPU time.Duration // since its start
-	RSS int64         // resident bytes, now
-}
 
 // UsageOf is not supported on this system.
 func UsageOf(int) (Usage, error) {
