@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"context"
 	"net"
 	"net/http"
 	"sync"
@@ -16,13 +17,18 @@ func Handler(t testing.TB, h http.HandlerFunc) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var both http.Protocols
-	both.SetUnencryptedHTTP2(true)
-	both.SetHTTP1(true)
-	srv := &http.Server{Handler: h, Protocols: &both, ReadHeaderTimeout: time.Minute}
+	srv := webServer(h)
 	go func() { _ = srv.Serve(ln) }()
 	t.Cleanup(func() { _ = srv.Close() })
 	return "http://" + ln.Addr().String()
+}
+
+// webServer serves HTTP/1 and HTTP/2, without TLS.
+func webServer(h http.HandlerFunc) *http.Server {
+	var both http.Protocols
+	both.SetUnencryptedHTTP2(true)
+	both.SetHTTP1(true)
+	return &http.Server{Handler: h, Protocols: &both, ReadHeaderTimeout: time.Minute}
 }
 
 // TCP serves each connection with f, for anything that is not HTTP/2, and
@@ -33,16 +39,11 @@ func TCP(t testing.TB, f func(net.Conn)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var mu sync.Mutex // guards open
-	var open []net.Conn
+	over, end := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
 	t.Cleanup(func() { // f must not use the test after it has ended
 		_ = ln.Close()
-		mu.Lock()
-		for _, c := range open {
-			_ = c.Close()
-		}
-		mu.Unlock()
+		end()
 		serving.Wait()
 	})
 	serving.Go(func() {
@@ -51,9 +52,7 @@ func TCP(t testing.TB, f func(net.Conn)) string {
 			if err != nil {
 				return // closed
 			}
-			mu.Lock()
-			open = append(open, c)
-			mu.Unlock()
+			context.AfterFunc(over, func() { _ = c.Close() })
 			serving.Go(func() {
 				defer c.Close()
 				f(c)

@@ -74,7 +74,7 @@ func memberID(i int) uint64 { return uint64(0xa000 + i) }
 func (s *Server) Secure(config *tls.Config) {
 	config = config.Clone()
 	config.NextProtos = []string{"h2", "http/1.1"}
-	s.port.secure(config)
+	s.port.tls.Store(config)
 	s.URL = "https://" + s.port.addr
 }
 

@@ -53,7 +53,6 @@ type Server struct {
 	cluster *Cluster
 	grpc    *grpc.Server
 	web     *http.Server
-	both    *http.Server
 	port    *port
 
 	mu    sync.Mutex // guards the fields below
@@ -66,20 +65,18 @@ func newServer(c *Cluster, id uint64, name string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{URL: port.url(), ID: id, Name: name, cluster: c, port: port, calls: map[string]int{}}
+	s := &Server{URL: "http://" + port.addr, ID: id, Name: name, cluster: c, port: port, calls: map[string]int{}}
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2("proto")}),
 		grpc.UnaryInterceptor(s.intercept),
 	)
-	pb.RegisterKVServer(s.grpc, kv{s: s})
-	pb.RegisterMaintenanceServer(s.grpc, maintenance{s: s})
-	pb.RegisterClusterServer(s.grpc, members{s: s})
-	pb.RegisterAuthServer(s.grpc, auth{s: s})
-	pb.RegisterLeaseServer(s.grpc, lease{s: s})
-	s.web = &http.Server{Handler: http.HandlerFunc(s.metrics), ReadHeaderTimeout: time.Minute}
-	s.both = &http.Server{Handler: http.HandlerFunc(s.either), Protocols: new(http.Protocols), ReadHeaderTimeout: time.Minute}
-	s.both.Protocols.SetUnencryptedHTTP2(true) // the port has added TLS
-	go func() { _ = s.both.Serve(port.both) }()
+	api := services{Server: s}
+	pb.RegisterKVServer(s.grpc, api)
+	pb.RegisterMaintenanceServer(s.grpc, api)
+	pb.RegisterClusterServer(s.grpc, api)
+	pb.RegisterAuthServer(s.grpc, api)
+	pb.RegisterLeaseServer(s.grpc, api)
+	s.web = webServer(s.either) // the port has added TLS
 	go func() { _ = s.grpc.Serve(port.rpc) }()
 	go func() { _ = s.web.Serve(port.web) }()
 	return s, nil
@@ -89,7 +86,6 @@ func (s *Server) close() {
 	s.port.shut()
 	s.grpc.Stop()
 	_ = s.web.Close()
-	_ = s.both.Close()
 }
 
 // either serves gRPC and the metrics on one connection.

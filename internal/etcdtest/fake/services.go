@@ -12,14 +12,19 @@ import (
 // errLearner is a learner's response to requests that it does not support.
 var errLearner = status.Error(codes.Unavailable, "etcdserver: rpc not supported for learner")
 
-type maintenance struct {
+// services is the part of etcd's API that a member has.
+type services struct {
 	pb.UnimplementedMaintenanceServer
-	s *Server
+	pb.UnimplementedKVServer
+	pb.UnimplementedClusterServer
+	pb.UnimplementedAuthServer
+	pb.UnimplementedLeaseServer
+	*Server
 }
 
-func (m maintenance) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
-	script := m.s.script()
-	r := m.s.cluster.status(m.s.ID)
+func (s services) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+	script := s.script()
+	r := s.cluster.status(s.ID)
 	r.IsLearner = script.Learner
 	if script.Status != nil {
 		script.Status(r)
@@ -27,69 +32,49 @@ func (m maintenance) Status(context.Context, *pb.StatusRequest) (*pb.StatusRespo
 	return r, nil
 }
 
-func (m maintenance) HashKV(context.Context, *pb.HashKVRequest) (*pb.HashKVResponse, error) {
-	return &pb.HashKVResponse{Header: m.s.cluster.header(m.s.ID), Hash: 1, CompactRevision: 1}, nil
+func (s services) HashKV(context.Context, *pb.HashKVRequest) (*pb.HashKVResponse, error) {
+	return &pb.HashKVResponse{Header: s.cluster.header(s.ID), Hash: 1, CompactRevision: 1}, nil
 }
 
-type kv struct {
-	pb.UnimplementedKVServer
-	s *Server
-}
-
-func (k kv) Range(_ context.Context, req *pb.RangeRequest) (*pb.RangeResponse, error) {
-	script := k.s.script()
+func (s services) Range(_ context.Context, req *pb.RangeRequest) (*pb.RangeResponse, error) {
+	script := s.script()
 	if script.Learner && !req.GetSerializable() {
 		return nil, errLearner
 	}
-	r := &pb.RangeResponse{Header: k.s.cluster.header(k.s.ID)}
+	r := &pb.RangeResponse{Header: s.cluster.header(s.ID)}
 	if script.Range != nil {
 		script.Range(req, r)
 	}
 	return r, nil
 }
 
-func (k kv) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
-	k.s.cluster.mu.Lock()
-	k.s.cluster.revision++
-	k.s.cluster.mu.Unlock()
-	return &pb.PutResponse{Header: k.s.cluster.header(k.s.ID)}, nil
+func (s services) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
+	s.cluster.mu.Lock()
+	s.cluster.revision++
+	s.cluster.mu.Unlock()
+	return &pb.PutResponse{Header: s.cluster.header(s.ID)}, nil
 }
 
-type members struct {
-	pb.UnimplementedClusterServer
-	s *Server
-}
-
-func (m members) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
-	script := m.s.script()
+func (s services) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+	script := s.script()
 	if script.Learner {
 		return nil, errLearner
 	}
-	r := m.s.cluster.list(m.s.ID)
+	r := s.cluster.list(s.ID)
 	if script.List != nil {
 		script.List(r)
 	}
 	return r, nil
 }
 
-type auth struct {
-	pb.UnimplementedAuthServer
-	s *Server
+func (s services) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	return &pb.AuthenticateResponse{Header: s.cluster.header(s.ID), Token: s.script().Token}, nil
 }
 
-func (a auth) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	return &pb.AuthenticateResponse{Header: a.s.cluster.header(a.s.ID), Token: a.s.script().Token}, nil
+func (s services) LeaseGrant(_ context.Context, req *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
+	return &pb.LeaseGrantResponse{Header: s.cluster.header(s.ID), ID: 1, TTL: req.GetTTL()}, nil
 }
 
-type lease struct {
-	pb.UnimplementedLeaseServer
-	s *Server
-}
-
-func (l lease) LeaseGrant(_ context.Context, req *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
-	return &pb.LeaseGrantResponse{Header: l.s.cluster.header(l.s.ID), ID: 1, TTL: req.GetTTL()}, nil
-}
-
-func (l lease) LeaseRevoke(context.Context, *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
-	return &pb.LeaseRevokeResponse{Header: l.s.cluster.header(l.s.ID)}, nil
+func (s services) LeaseRevoke(context.Context, *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
+	return &pb.LeaseRevokeResponse{Header: s.cluster.header(s.ID)}, nil
 }

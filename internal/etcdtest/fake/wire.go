@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/freeport"
@@ -24,21 +25,22 @@ const (
 	Trickle      // responds with one byte per second
 )
 
-// port passes the connections it accepts to gRPC or HTTP/1, unless Wire says
+// port passes the connections it accepts to gRPC or HTTP, unless Wire says
 // otherwise. Like etcd, it serves both on one address. The real listener may be
 // closed and reopened; the listeners of the two protocols stay.
 type port struct {
 	addr    string
 	rpc     door
-	web     door
-	both    door // for TLS, over which etcd serves HTTP/2 with a handler for both
+	web     door // also for all of TLS, over which etcd serves HTTP/2 with a handler for both
 	closing chan struct{}
+	// tls is nil for none. It is atomic because a client of another test may connect at any
+	// time, for which the port belonged to a member that is gone.
+	tls atomic.Pointer[tls.Config]
 
-	mu     sync.Mutex  // guards the fields below
-	tls    *tls.Config // nil for none
+	mu     sync.Mutex // guards the fields below
 	ln     net.Listener
 	wire   Wire
-	conns  map[net.Conn]bool
+	conns  map[*conn]bool
 	ever   int
 	closed bool
 }
@@ -49,14 +51,12 @@ func openPort() (*port, error) {
 		return nil, err
 	}
 	p := &port{
-		addr: ln.Addr().String(), closing: make(chan struct{}), ln: ln, conns: map[net.Conn]bool{},
+		addr: ln.Addr().String(), closing: make(chan struct{}), ln: ln, conns: map[*conn]bool{},
 	}
-	p.rpc, p.web, p.both = door{p, make(chan net.Conn)}, door{p, make(chan net.Conn)}, door{p, make(chan net.Conn)}
+	p.rpc, p.web = door{p, make(chan net.Conn)}, door{p, make(chan net.Conn)}
 	go p.accept(ln)
 	return p, nil
 }
-
-func (p *port) url() string { return "http://" + p.addr }
 
 func (p *port) accept(ln net.Listener) {
 	for {
@@ -87,19 +87,9 @@ func (p *port) take(c *conn) {
 	go p.sort(c)
 }
 
-// secure makes the port use TLS. A client of another test may connect meanwhile, for which the
-// port belonged to a member that is gone.
-func (p *port) secure(config *tls.Config) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.tls = config
-}
-
 // sort looks at the first bytes of a connection.
 func (p *port) sort(c *conn) {
-	p.mu.Lock()
-	config := p.tls
-	p.mu.Unlock()
+	config := p.tls.Load()
 	if config != nil {
 		c.Conn = tls.Server(c.Conn, config)
 	}
@@ -110,11 +100,8 @@ func (p *port) sort(c *conn) {
 	}
 	c.unread = first
 	to := p.rpc
-	switch {
-	case string(first) == http.MethodGet:
+	if config != nil || string(first) == http.MethodGet {
 		to = p.web
-	case config != nil:
-		to = p.both
 	}
 	select {
 	case to.handed <- c:
@@ -146,7 +133,7 @@ func (p *port) set(w Wire) error {
 func (p *port) dropAll() {
 	for c := range p.conns {
 		delete(p.conns, c)
-		reset(c.(*conn).Conn)
+		reset(c.Conn)
 	}
 }
 
