@@ -44,8 +44,8 @@ func newBench(o options, s *source) (*bench, error) {
 	if len(b.tests) == 0 {
 		return nil, fmt.Errorf("%s: no file in %s loads it", s.path, dir)
 	}
-	for i := range s.rules {
-		if r := &s.rules[i]; b.only.MatchString(r.name) {
+	for _, r := range s.rules {
+		if b.only.MatchString(r.name) {
 			b.plans[r] = b.plan(r)
 		}
 	}
@@ -70,9 +70,8 @@ func (b *bench) load(file string) error {
 	}
 	t := &testFile{name: filepath.Base(file)}
 	b.inputs["tests/"+t.name] = &fstest.MapFile{Data: raw}
-	for i := range content.Tests {
-		n := &content.Tests[i]
-		text, err := yaml.Marshal(n)
+	for _, n := range content.Tests {
+		text, err := yaml.Marshal(&n)
 		if err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ var words = regexp.MustCompile(`(#.*)|([a-zA-Z_:][\w:]*)|(\d[\d.]*[smhdwy][\dsmh
 type token struct {
 	kind kind
 	text string
-	at   int // offset in the source
+	span // in the source
 	bracket
 }
 
@@ -49,7 +49,8 @@ func lex(src string, expr span) []token {
 	open := []bracket{{}}
 	for _, m := range words.FindAllStringSubmatchIndex(expr.of(src), -1) {
 		group := slices.IndexFunc(m[2:], func(at int) bool { return at >= 0 }) / 2
-		t := token{kind: kind(group), text: src[expr.from+m[0] : expr.from+m[1]], at: expr.from + m[0]}
+		at := span{expr.from + m[0], expr.from + m[1]}
+		t := token{kind: kind(group), text: at.of(src), span: at}
 		if t.kind == comment {
 			continue
 		}

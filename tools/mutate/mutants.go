@@ -26,13 +26,10 @@ func (m *mutant) text() string {
 // key identifies the mutant in the list of equivalents, by its line before and
 // after the change. Line numbers would shift with every edit.
 func (m *mutant) key() string {
-	from := strings.LastIndexByte(m.of.text[:m.at.from], '\n') + 1
-	to := len(m.of.text)
-	if n := strings.IndexByte(m.of.text[m.at.to:], '\n'); n >= 0 {
-		to = m.at.to + n
-	}
-	before, after := m.of.text[from:to], m.of.text[from:m.at.from]+m.by+m.of.text[m.at.to:to]
-	return fmt.Sprintf("%s: %s => %s", m.rule.name, squeeze(before), squeeze(after))
+	left := m.of.text[:m.at.from]
+	left = left[strings.LastIndexByte(left, '\n')+1:]
+	right, _, _ := strings.Cut(m.of.text[m.at.to:], "\n")
+	return fmt.Sprintf("%s: %s => %s", m.rule.name, squeeze(left+m.at.of(m.of.text)+right), squeeze(left+m.by+right))
 }
 
 func squeeze(s string) string { return strings.Join(strings.Fields(s), " ") }
@@ -45,8 +42,7 @@ func (m *mutant) String() string {
 // mutants returns all mutants of a file.
 func mutants(s *source) []*mutant {
 	var all []*mutant
-	for i := range s.rules {
-		r := &s.rules[i]
+	for _, r := range s.rules {
 		add := func(at span, replacements ...string) {
 			for _, by := range replacements {
 				if at.of(s.text) != by {
@@ -92,24 +88,22 @@ var matchers = map[string]string{"=": "!=", "!=": "=", "=~": "!~", "!~": "=~"}
 
 // mutate adds all mutations of one token.
 func mutate(tokens []token, k int, add func(span, ...string)) {
-	t := tokens[k]
-	at := span{t.at, t.at + len(t.text)}
-	switch {
+	switch t := tokens[k]; {
 	case t.in == '{':
 		if by, ok := matchers[t.text]; ok && t.kind == symbol {
-			add(at, by)
+			add(t.span, by)
 			dropMatcher(tokens, k, add)
 		}
 	case t.group != "" && t.kind == ident:
 		dropLabel(tokens, k, add)
 	case t.kind == ident:
-		add(at, swaps[t.text]...)
+		add(t.span, swaps[t.text]...)
 	case t.kind == symbol:
-		add(at, operators[t.text]...)
+		add(t.span, operators[t.text]...)
 	case t.kind == number:
-		add(at, numbers(t.text)...)
+		add(t.span, numbers(t.text)...)
 	case t.kind == duration:
-		add(at, durations(t.text)...)
+		add(t.span, durations(t.text)...)
 	}
 }
 
@@ -120,12 +114,12 @@ func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 		return
 	}
 	name, value := tokens[k-1], tokens[k+1]
-	at := span{name.at, value.at + len(value.text)}
+	at := span{name.from, value.to}
 	switch before, after := tokens[k-2], tokens[k+2]; {
 	case after.is(","):
-		at.to = after.at + 1
+		at.to = after.to
 	case before.is(","):
-		at.from = before.at
+		at.from = before.from
 	}
 	add(at, "")
 	parts := strings.Split(strings.Trim(value.text, `"'`), "|")
@@ -134,18 +128,18 @@ func dropMatcher(tokens []token, k int, add func(span, ...string)) {
 	}
 	for i := range parts {
 		rest := slices.Concat(parts[:i], parts[i+1:])
-		add(span{value.at + 1, value.at + len(value.text) - 1}, strings.Join(rest, "|"))
+		add(span{value.from + 1, value.to - 1}, strings.Join(rest, "|"))
 	}
 }
 
 // dropLabel removes the label k from its list.
 func dropLabel(tokens []token, k int, add func(span, ...string)) {
-	at := span{tokens[k].at, tokens[k].at + len(tokens[k].text)}
+	at := tokens[k].span
 	switch before, after := tokens[k-1], tokens[k+1]; {
 	case after.is(","):
-		at.to = tokens[k+2].at
+		at.to = tokens[k+2].from
 	case before.is(","):
-		at.from = before.at
+		at.from = before.from
 	}
 	add(at, "")
 }

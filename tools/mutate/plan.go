@@ -41,15 +41,15 @@ const (
 
 // plan lists the tests that may kill a mutant of the rule.
 func (b *bench) plan(r *rule) *plan {
-	users := b.users(r, map[*rule]bool{})
+	users := b.source.users(r)
 	p := &plan{needed: map[*rule]bool{}}
 	for _, u := range users {
-		b.need(u, p.needed)
+		b.source.need(u, p.needed)
 	}
 	// A mutant may lack a matcher, or have a different one.
-	for i := range b.source.rules {
-		if other := &b.source.rules[i]; reads(r.expr.of(b.source.text), &rule{name: other.name}) {
-			b.need(other, p.needed)
+	for _, other := range b.source.rules {
+		if reads(r.query, &rule{name: other.name}) {
+			b.source.need(other, p.needed)
 		}
 	}
 	var steps [tiers][]*step
@@ -143,15 +143,13 @@ func (r *rule) excluded(text string) bool {
 }
 
 // users returns a rule and all rules that depend on it.
-func (b *bench) users(of *rule, seen map[*rule]bool) []*rule {
-	if seen[of] {
-		return nil
-	}
-	seen[of] = true
+func (s *source) users(of *rule) []*rule {
 	all := []*rule{of}
-	for i := range b.source.rules {
-		if r := &b.source.rules[i]; reads(r.expr.of(b.source.text), of) {
-			all = append(all, b.users(r, seen)...)
+	for i := 0; i < len(all); i++ { // all grows meanwhile
+		for _, r := range s.rules {
+			if !slices.Contains(all, r) && reads(r.query, all[i]) {
+				all = append(all, r)
+			}
 		}
 	}
 	return all
@@ -159,15 +157,14 @@ func (b *bench) users(of *rule, seen map[*rule]bool) []*rule {
 
 // need adds a rule and everything it depends on. Alerts with the same name stay
 // together, because tests refer to the name.
-func (b *bench) need(of *rule, needed map[*rule]bool) {
+func (s *source) need(of *rule, needed map[*rule]bool) {
 	if needed[of] {
 		return
 	}
 	needed[of] = true
-	for i := range b.source.rules {
-		r := &b.source.rules[i]
-		if reads(of.expr.of(b.source.text), r) || r.labels == nil && r.name == of.name {
-			b.need(r, needed)
+	for _, r := range s.rules {
+		if reads(of.query, r) || r.labels == nil && r.name == of.name {
+			s.need(r, needed)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,17 +14,17 @@ import (
 type source struct {
 	path  string
 	text  string
-	rules []rule
+	rules []*rule
 }
 
 // rule has the positions of the parts of a rule that are mutated.
 type rule struct {
-	name       string
-	labels     map[string]string // labels of the recorded series: several rules may share a name
-	expr       span
-	wait, keep span // for, keep_firing_for; empty if missing
-	severity   span
-	first, end int // first line, counted from 1, and the line after the last
+	name, query string
+	labels      map[string]string // labels of the recorded series: several rules may share a name
+	expr        span              // of the query
+	wait, keep  span              // for, keep_firing_for; empty if missing
+	severity    span
+	first, end  int // first line, counted from 1, and the line after the last
 }
 
 // span is a range of offsets.
@@ -65,8 +66,7 @@ func read(path string) (*source, error) {
 // rules. Line numbers do not change.
 func (s *source) only(text string, needed map[*rule]bool) string {
 	lines := strings.Split(text, "\n")
-	for i := range s.rules {
-		r := &s.rules[i]
+	for _, r := range s.rules {
 		if !needed[r] {
 			clear(lines[r.first-1 : r.end-1])
 		}
@@ -90,7 +90,7 @@ func lineStarts(text string) []int {
 }
 
 // locate finds the parts of a rule.
-func locate(text string, lines []int, r *yaml.Node) (rule, error) {
+func locate(text string, lines []int, r *yaml.Node) (*rule, error) {
 	var parts struct {
 		Alert, Record, Expr yaml.Node
 		For                 yaml.Node
@@ -98,11 +98,11 @@ func locate(text string, lines []int, r *yaml.Node) (rule, error) {
 		Labels              map[string]yaml.Node
 	}
 	if err := r.Decode(&parts); err != nil {
-		return rule{}, err
+		return nil, err
 	}
-	out := rule{name: parts.Alert.Value + parts.Record.Value, first: r.Line, end: 1 + outdented(text, lines, r.Line, r.Column-1)}
+	out := &rule{name: parts.Alert.Value + parts.Record.Value, first: r.Line, end: 1 + outdented(text, lines, r.Line, r.Column-1)}
 	if out.name == "" || parts.Expr.IsZero() {
-		return out, fmt.Errorf("a rule needs a name and an expr")
+		return nil, errors.New("a rule needs a name and an expr")
 	}
 	if parts.Alert.IsZero() {
 		out.labels = map[string]string{}
@@ -111,6 +111,7 @@ func locate(text string, lines []int, r *yaml.Node) (rule, error) {
 		}
 	}
 	out.expr = block(text, lines, &parts.Expr, r.Column)
+	out.query = out.expr.of(text)
 	out.wait, out.keep = scalar(lines, parts.For), scalar(lines, parts.KeepFiringFor)
 	out.severity = scalar(lines, parts.Labels["severity"])
 	return out, nil
