@@ -10,33 +10,26 @@ import (
 	"sync"
 )
 
-// score counts the mutants of a file by result.
-type score struct{ killed, survived, equivalent, invalid int }
-
-func (s *score) add(o score) {
-	s.killed += o.killed
-	s.survived += o.survived
-	s.equivalent += o.equivalent
-	s.invalid += o.invalid
-}
+// score counts the mutants of a file by verdict.
+type score map[verdict]int
 
 // percent returns the percentage of mutants killed, without invalid and
 // equivalent ones.
 func (s score) percent() float64 {
-	if s.killed+s.survived == 0 {
+	if s[killed]+s[survived] == 0 {
 		return 0
 	}
-	return 100 * float64(s.killed) / float64(s.killed+s.survived)
+	return 100 * float64(s[killed]) / float64(s[killed]+s[survived])
 }
 
 func (s score) String() string {
 	return fmt.Sprintf("%d of %d mutants killed, %.1f %% (not counting %d equivalent and %d invalid ones)",
-		s.killed, s.killed+s.survived, s.percent(), s.equivalent, s.invalid)
+		s[killed], s[killed]+s[survived], s.percent(), s[equivalent], s[invalid])
 }
 
 // judge tests all mutants of all files, and reports whether enough were killed.
 func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, error) {
-	var total score
+	total := score{}
 	ok := true
 	for _, path := range o.files {
 		s, err := read(path)
@@ -51,12 +44,14 @@ func judge(ctx context.Context, o options, stdout, stderr io.Writer) (bool, erro
 		if err != nil {
 			return false, err
 		}
-		t := &trial{bench: b, listed: listed, stdout: stdout, stderr: stderr}
+		t := &trial{bench: b, listed: listed, stdout: stdout, stderr: stderr, sum: score{}}
 		if err := t.run(ctx); err != nil {
 			return false, err
 		}
 		fmt.Fprintf(stdout, "%s: %v\n", path, t.sum)
-		total.add(t.sum)
+		for v, n := range t.sum {
+			total[v] += n
+		}
 		if o.only.String() != "" {
 			continue // not tested, so the entry may still be valid
 		}
@@ -88,7 +83,11 @@ func (t *trial) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	all := slices.DeleteFunc(mutants(t.bench.source), func(m *mutant) bool { return !t.bench.only.MatchString(m.rule.name) })
-	queue := make(chan *mutant)
+	queue := make(chan *mutant, len(all))
+	for _, m := range all {
+		queue <- m
+	}
+	close(queue)
 	var wg sync.WaitGroup
 	for range t.bench.workers {
 		wg.Go(func() {
@@ -97,13 +96,6 @@ func (t *trial) run(ctx context.Context) error {
 			}
 		})
 	}
-	for _, m := range all {
-		select {
-		case queue <- m:
-		case <-ctx.Done():
-		}
-	}
-	close(queue)
 	wg.Wait()
 	return context.Cause(ctx)
 }
@@ -135,15 +127,11 @@ func (t *trial) take(m *mutant, v verdict, total int) {
 	if t.tried++; t.tried%50 == 0 {
 		fmt.Fprintf(t.stderr, "mutate: %s: %d of %d\n", t.bench.source.base(), t.tried, total)
 	}
-	switch {
-	case v == invalid:
-		t.sum.invalid++
-	case v == killed:
-		t.sum.killed++
-	case t.listed.survived(m):
-		t.sum.equivalent++
-	default:
-		t.sum.survived++
+	if v == survived && t.listed.survived(m) {
+		v = equivalent
+	}
+	t.sum[v]++
+	if v == survived {
 		fmt.Fprintf(t.stdout, "survived: %v\n", m)
 	}
 }

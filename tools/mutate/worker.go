@@ -12,29 +12,25 @@ import (
 type verdict int
 
 const (
-	invalid  verdict = iota // Prometheus cannot load the rules
-	killed                  // a test failed
-	survived                // no test failed
+	invalid    verdict = iota // Prometheus cannot load the rules
+	killed                    // a test failed
+	survived                  // no test failed
+	equivalent                // no test failed, and none can
 )
 
 // worker tests mutants in its own directory.
 type worker struct {
-	bench *bench
-	dir   string
+	*bench
+	dir string
 }
 
-func (w *worker) rules() string { return filepath.Join(w.dir, w.bench.source.base()) }
-
-func (w *worker) test(name string) string { return filepath.Join(w.dir, "tests", name) }
+func (w *worker) rules() string { return filepath.Join(w.dir, w.source.base()) }
 
 // try runs the tests on a mutant until one fails.
 func (w *worker) try(ctx context.Context, m *mutant) (verdict, error) {
-	p := w.bench.plans[m.rule]
-	if err := w.write(w.bench.source.only(m.text(), p.needed)); err != nil {
+	p := w.plans[m.rule]
+	if ok, err := w.passes(ctx, w.source.only(m.text(), p.needed), "check", "rules", "--lint=none", w.rules()); !ok {
 		return invalid, err
-	}
-	if err := w.promtool(ctx, "check", "rules", "--lint=none", w.rules()); err != nil {
-		return invalid, failure(ctx, err)
 	}
 	for _, s := range p.order() {
 		whole := s.needsAll()
@@ -62,7 +58,7 @@ func (w *worker) prove(ctx context.Context, p *plan, s *step) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.proven {
-		v, err := w.step(ctx, w.bench.source.text, p, s, s.whole)
+		v, err := w.step(ctx, w.source.text, p, s, s.whole)
 		switch {
 		case err != nil:
 			return err
@@ -87,28 +83,23 @@ func (s *step) needsAll() bool {
 // needed ones.
 func (w *worker) step(ctx context.Context, text string, p *plan, s *step, whole bool) (verdict, error) {
 	if !whole {
-		text = w.bench.source.only(text, p.needed)
+		text = w.source.only(text, p.needed)
 	}
-	if err := w.write(text); err != nil {
-		return invalid, err
-	}
-	if err := w.promtool(ctx, "test", "rules", "--run", s.pattern, w.test(s.file)); err != nil {
-		return killed, failure(ctx, err)
+	if ok, err := w.passes(ctx, text, "test", "rules", "--run", s.pattern, filepath.Join(w.dir, "tests", s.file)); !ok {
+		return killed, err
 	}
 	return survived, nil
 }
 
-func (w *worker) write(text string) error { return os.WriteFile(w.rules(), []byte(text), 0o644) }
-
-// failure returns nil if promtool ran and found a problem, and the error if it
-// could not run.
-func failure(ctx context.Context, err error) error {
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() && ctx.Err() == nil {
-		return nil
+// passes writes a version of the rules, and reports whether promtool finds no problem. An
+// error means that it could not run.
+func (w *worker) passes(ctx context.Context, rules string, args ...string) (bool, error) {
+	if err := os.WriteFile(w.rules(), []byte(rules), 0o644); err != nil {
+		return false, err
 	}
-	return err
-}
-
-func (w *worker) promtool(ctx context.Context, args ...string) error {
-	return exec.CommandContext(ctx, w.bench.promtool, args...).Run()
+	err := exec.CommandContext(ctx, w.promtool, args...).Run()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() && ctx.Err() == nil {
+		return false, nil
+	}
+	return err == nil, err
 }
