@@ -13,16 +13,15 @@ import (
 
 // MemberPort returns the wanted port if it is free. Otherwise it prints a note and returns
 // 0, which means any port. free returns an error if an address is in use.
-func MemberPort(want int, free func(addr string) error, stdout io.Writer) (int, error) {
+func MemberPort(want int, free func(addr string) error, stdout io.Writer) int {
 	if want == 0 {
-		return 0, nil
+		return 0
 	}
-	err := free(net.JoinHostPort("127.0.0.1", strconv.Itoa(want)))
-	if err == nil {
-		return want, nil
+	if err := free(freeport.Loopback(want)); err != nil {
+		fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member gets another one, see below\n", want, err)
+		return 0
 	}
-	fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member gets another one, see below\n", want, err)
-	return 0, nil
+	return want
 }
 
 // Addr returns the wanted address if it is free. Otherwise it prints a note and returns an

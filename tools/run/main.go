@@ -115,9 +115,7 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 	ports := make([]int, len(o.ports))
 	for i, port := range o.ports {
-		if ports[i], err = local.MemberPort(port, local.Free, stdout); err != nil {
-			return err
-		}
+		ports[i] = local.MemberPort(port, local.Free, stdout)
 	}
 	listen, err := local.Addr("the exporter", o.listen, local.Free, stdout)
 	if err != nil {
