@@ -12,7 +12,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
@@ -100,10 +99,4 @@ func demo(ctx context.Context, o options, stdin io.Reader, stdout io.Writer) (er
 		return err
 	}
 	return s.menu(ctx, stdin)
-}
-
-// read reads a file from the repository.
-func (o options) read(path ...string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(append([]string{o.root}, path...)...))
-	return string(text), err
 }

@@ -66,7 +66,7 @@ func (s *system) guide() {
 Alerts appear below as log lines of the exporter, once Alertmanager has sent them.
 
 `, local.URL(s.o.exporterAddr), local.URL(s.o.prometheusAddr), local.URL(s.o.alertAddr), local.URL(s.o.pushAddr))
-	_ = s.members(context.Background())
+	s.members(context.Background())
 	fmt.Fprintln(s.stdout, `
   tour               a guided tour of ten minutes: a fault, an alert, a safe
                      defragmentation, a verified backup and a benchmark
@@ -107,7 +107,8 @@ func (s *system) do(ctx context.Context, words []string) error {
 	case "benchmark":
 		return s.measure(ctx)
 	case "members":
-		return s.members(ctx)
+		s.members(ctx)
+		return nil
 	case "heal":
 		s.cluster.Heal()
 		return nil
@@ -118,33 +119,26 @@ func (s *system) do(ctx context.Context, words []string) error {
 			return fmt.Errorf("fill needs the number of MiB to write")
 		}
 		return s.cluster.Put(ctx, n, 1<<20)
-	case "kill", "restart", "freeze", "thaw", "isolate":
-	default:
+	}
+	fault, known := map[string]func(*etcdtest.Member) error{
+		"kill":    (*etcdtest.Member).Kill,
+		"restart": func(m *etcdtest.Member) error { return m.Launch() },
+		"freeze":  (*etcdtest.Member).Freeze,
+		"thaw":    (*etcdtest.Member).Thaw,
+		"isolate": func(m *etcdtest.Member) error { return s.cluster.Isolate(m.Index(), etcdtest.Blackhole) },
+	}[words[0]]
+	if !known {
 		return fmt.Errorf("unknown command %q: use tour, members, kill, restart, freeze, thaw, isolate, split, heal, fill, defrag, backup, benchmark or quit", words[0])
 	}
 	if n < 0 || n >= len(s.cluster.Members()) {
 		return fmt.Errorf("%s needs a member: 0, 1 or 2", words[0])
 	}
-	m := s.cluster.Member(n)
-	switch words[0] {
-	case "kill":
-		return m.Kill()
-	case "restart":
-		return m.Launch()
-	case "freeze":
-		return m.Freeze()
-	case "thaw":
-		return m.Thaw()
-	}
-	return s.cluster.Isolate(n, etcdtest.Blackhole)
+	return fault(s.cluster.Member(n))
 }
 
 // members prints all members and their state.
-func (s *system) members(ctx context.Context) error {
-	leader, err := s.cluster.Leader(ctx)
-	if err != nil {
-		leader = -1
-	}
+func (s *system) members(ctx context.Context) {
+	leader, _ := s.cluster.Leader(ctx) // -1 if there is none
 	for i, m := range s.cluster.Members() {
 		state := "stopped"
 		switch {
@@ -155,5 +149,4 @@ func (s *system) members(ctx context.Context) error {
 		}
 		fmt.Fprintf(s.stdout, "  %d  %s  %s  %s\n", i, m.Name(), m.ClientURL(), state)
 	}
-	return nil
 }

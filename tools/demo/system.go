@@ -52,44 +52,40 @@ func (s *system) start(ctx context.Context) error {
 	if err := s.configure(); err != nil {
 		return err
 	}
-	endpoints := strings.Join(s.cluster.Endpoints(), ",")
 	for _, p := range []struct {
-		name, binary, ready string
-		args                []string
+		name, binary, addr string
+		args               []string
 	}{
-		{"the exporter", s.o.exporter, local.URL(s.o.exporterAddr) + "/-/ready", []string{
-			"serve", "--config.file=" + s.path("etcd-monitor.yaml"), "--cluster.name=demo", "--endpoints=" + endpoints, "--web.listen-address=" + s.o.exporterAddr,
+		{"the exporter", s.o.exporter, s.o.exporterAddr, []string{
+			"serve", "--config.file=" + s.path("etcd-monitor.yaml"), "--cluster.name=demo", "--endpoints=" + s.endpoints(),
 		}},
-		{"Pushgateway", s.o.pushgateway, local.URL(s.o.pushAddr) + "/-/ready", []string{
-			"--web.listen-address=" + s.o.pushAddr, "--log.level=error",
-		}},
-		{"Alertmanager", s.o.alertmanager, local.URL(s.o.alertAddr) + "/-/ready", []string{
+		{"Pushgateway", s.o.pushgateway, s.o.pushAddr, []string{"--log.level=error"}},
+		{"Alertmanager", s.o.alertmanager, s.o.alertAddr, []string{
 			"--config.file=" + s.path("alertmanager.yml"), "--storage.path=" + s.path("alertmanager"),
-			"--web.listen-address=" + s.o.alertAddr, "--cluster.listen-address=", "--log.level=error",
+			"--cluster.listen-address=", "--log.level=error",
 		}},
-		{"Prometheus", s.o.prometheus, local.URL(s.o.prometheusAddr) + "/-/ready", []string{
-			"--config.file=" + s.path("prometheus.yml"), "--storage.tsdb.path=" + s.path("prometheus"),
-			"--web.listen-address=" + s.o.prometheusAddr, "--log.level=error",
+		{"Prometheus", s.o.prometheus, s.o.prometheusAddr, []string{
+			"--config.file=" + s.path("prometheus.yml"), "--storage.tsdb.path=" + s.path("prometheus"), "--log.level=error",
 		}},
 	} {
 		fmt.Fprintf(s.stdout, "starting %s ...\n", p.name)
-		process, err := local.Start(p.name, p.binary, p.args, s.stdout)
+		process, err := local.Start(p.name, p.binary, append(p.args, "--web.listen-address="+p.addr), s.stdout)
 		if err != nil {
 			return err
 		}
 		s.running = append(s.running, process)
-		if err := process.AwaitReady(ctx, p.ready); err != nil {
+		if err := process.AwaitReady(ctx, local.URL(p.addr)+"/-/ready"); err != nil {
 			return err
 		}
 	}
-	return s.benchmark(ctx, endpoints)
+	return s.benchmark(ctx)
 }
 
 // benchmark runs a benchmark, so that the Pushgateway has results to show.
-func (s *system) benchmark(ctx context.Context, endpoints string) error {
+func (s *system) benchmark(ctx context.Context) error {
 	fmt.Fprintln(s.stdout, "running a benchmark of 2000 mixed operations ...")
 	process, err := local.Start("the benchmark", s.o.exporter, []string{
-		"benchmark", "mixed", "--cluster.name=demo", "--endpoints=" + endpoints, "--ops=2000", "--connections=2", "--clients=4",
+		"benchmark", "mixed", "--cluster.name=demo", "--endpoints=" + s.endpoints(), "--ops=2000", "--connections=2", "--clients=4",
 		"--pushgateway.url=" + local.URL(s.o.pushAddr),
 	}, s.stdout)
 	if err != nil {
@@ -104,41 +100,34 @@ func (s *system) benchmark(ctx context.Context, endpoints string) error {
 	}
 }
 
+func (s *system) endpoints() string { return strings.Join(s.cluster.Endpoints(), ",") }
+
 func (s *system) path(name string) string { return filepath.Join(s.dir, name) }
 
 // configure writes the configuration files of the programs, based on those in the repository.
 func (s *system) configure() error {
-	files := map[string]string{
-		"etcd-monitor.yaml": "alerts:\n  console:\n    enabled: true\n",
-	}
-	for name, at := range map[string][]string{
-		"prometheus.yml":         {"deploy", "compose", "prometheus.yml"},
-		"alertmanager.yml":       {"deploy", "compose", "alertmanager.yml"},
-		"etcd-monitor.rules.yml": {"rules", "etcd-monitor.rules.yml"},
-		"etcd-native.rules.yml":  {"rules", "etcd-native.rules.yml"},
+	for _, file := range []string{
+		"deploy/compose/prometheus.yml", "deploy/compose/alertmanager.yml", "rules/etcd-monitor.rules.yml", "rules/etcd-native.rules.yml",
 	} {
-		text, err := s.o.read(at...)
+		original, err := os.ReadFile(filepath.Join(s.o.root, file))
 		if err != nil {
 			return err
 		}
-		text = strings.NewReplacer(
+		text := strings.NewReplacer(
 			"http://127.0.0.1:8080", local.URL(s.o.exporterAddr),
 			"etcd-monitor:8080", s.o.exporterAddr, "etcd-monitor:9093", s.o.alertAddr, "pushgateway:9091", s.o.pushAddr,
 			"/etc/prometheus/rules/", "./",
 			"interval: 15s", "interval: 5s", "scrape_timeout: 10s", "scrape_timeout: 5s", "refresh_interval: 30s", "refresh_interval: 5s",
 			"group_interval: 5m", "group_interval: 10s", "group_wait: 10s", "group_wait: 1s",
-		).Replace(text)
-		if s.o.fast && strings.HasSuffix(name, ".rules.yml") {
+		).Replace(string(original))
+		if s.o.fast && strings.HasSuffix(file, ".rules.yml") {
 			text = faster(text)
 		}
-		files[name] = text
-	}
-	for name, text := range files {
-		if err := os.WriteFile(s.path(name), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(s.path(filepath.Base(file)), []byte(text), 0o600); err != nil {
 			return err
 		}
 	}
-	return nil
+	return os.WriteFile(s.path("etcd-monitor.yaml"), []byte("alerts:\n  console:\n    enabled: true\n"), 0o600)
 }
 
 var waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for): )([0-9a-z]+)$`)

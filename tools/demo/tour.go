@@ -56,9 +56,6 @@ That was the tour. The other commands still work: "split" cuts all members off f
 
 // next continues the tour with its next stop.
 func (s *system) next(ctx context.Context) error {
-	if s.at == len(tour) {
-		s.at = 0
-	}
 	t := tour[s.at]
 	if t.do != nil {
 		if err := t.do(ctx, s); err != nil {
@@ -75,11 +72,11 @@ func (s *system) next(ctx context.Context) error {
 
 // ctl runs a command of etcd-monitor ctl.
 func (s *system) ctl(ctx context.Context, args ...string) error {
-	return s.command(ctx, append([]string{"ctl", "--endpoints=" + strings.Join(s.cluster.Endpoints(), ",")}, args...)...)
+	return s.command(ctx, append([]string{"ctl", "--endpoints=" + s.endpoints()}, args...)...)
 }
 
 func (s *system) measure(ctx context.Context) error {
-	return s.command(ctx, "benchmark", "mixed", "--duration=10s", "--endpoints="+strings.Join(s.cluster.Endpoints(), ","))
+	return s.command(ctx, "benchmark", "mixed", "--duration=10s", "--endpoints="+s.endpoints())
 }
 
 // command runs the program, prints the command line and what it outputs.
