@@ -99,23 +99,19 @@ func runTrends() []*panel {
 	objective := func(slo string) target {
 		return limitOf("{{slo}}", r.gauge("cluster, type, slo", "etcd_monitor_benchmark_slo_target", `slo=~"`+slo+`"`))
 	}
-	dashed := []property{
-		{"custom.lineStyle", map[string]any{"fill": "dash", "dash": []int{8, 6}}},
-		{"custom.fillOpacity", 0},
-	}
 	line := func(p *panel) *panel { return p.custom("lineInterpolation", "stepAfter").empty(noRuns).size(12, 8) }
 	return []*panel{
 		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective.",
 			q("{{cluster}} {{type}}", r.gauge(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
-			unit("ops").override("byFrameRefID", "Objective", dashed...).runbooks("EtcdBenchmarkSLOViolated"),
+			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
 			q("{{cluster}} {{type}}", r.gauge(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
-			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed...).runbooks("EtcdBenchmarkSLOViolated"),
+			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p50 and p95", "Measured from the time an operation was scheduled.",
 			q("{{cluster}} {{type}} p50", r.gauge(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
 			q("{{cluster}} {{type}} p95", r.gauge(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
 		line(graph("Age of the results", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
-			q("{{cluster}} {{type}}", age()), limitOf("limit", "2 * "+r.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed...).custom("lineInterpolation", "linear").
+			q("{{cluster}} {{type}}", age()), limitOf("limit", "2 * "+r.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			runbooks("EtcdBenchmarkStale"),
 	}
 }

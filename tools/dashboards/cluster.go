@@ -13,9 +13,10 @@ func cluster() *dashboard {
 	d.row("Raft", raft()...)
 	d.row("Database", database()...)
 	d.row("What fills the database", census()...)
-	d.row("Disk and network", diskAndPeers()...)
+	d.row("Disk and network", walFsync(), backendCommit(),
+		peerRoundTrips("From each member to each peer. One high line points to a slow link, several from the same member to a slow member. Requires the digest."))
 	d.row("Client requests", clients()...)
-	d.row("Certificates and monitoring", certificates(12), rounds(12))
+	d.row("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
@@ -179,19 +180,22 @@ func census() []*panel {
 	}
 }
 
-func diskAndPeers() []*panel {
-	m := members
-	return []*panel{
-		graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Requires the digest. Dashed lines: the alert thresholds.",
-			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_wal_fsync_duration_seconds"))).unit("s").logarithmic().
-			limits("wal_fsync_p99_seconds_warning", "wal_fsync_p99_seconds_critical").runbooks("EtcdWALFsyncSlow").empty(noDigest),
-		graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Requires the digest. Dashed line: the alert threshold.",
-			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_backend_commit_duration_seconds"))).unit("s").logarithmic().
-			limits("backend_commit_p99_seconds").runbooks("EtcdBackendCommitSlow").empty(noDigest),
-		graph("Peer round trips, p99", "From each member to each peer. One high line points to a slow link, several from the same member to a slow member. Requires the digest.",
-			q("{{cluster}} {{member}} to {{peer}}", m.quantile("0.99", "cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
-			unit("s").logarithmic().runbooks("EtcdPeerRoundTripSlow").empty(noDigest),
-	}
+func walFsync() *panel {
+	return graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Requires the digest. Dashed lines: the alert thresholds.",
+		q("{{cluster}} {{member}}", members.quantile("0.99", perMember, "etcd_monitor_member_wal_fsync_duration_seconds"))).unit("s").logarithmic().
+		limits("wal_fsync_p99_seconds_warning", "wal_fsync_p99_seconds_critical").runbooks("EtcdWALFsyncSlow").empty(noDigest)
+}
+
+func backendCommit() *panel {
+	return graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Requires the digest. Dashed line: the alert threshold.",
+		q("{{cluster}} {{member}}", members.quantile("0.99", perMember, "etcd_monitor_member_backend_commit_duration_seconds"))).unit("s").logarithmic().
+		limits("backend_commit_p99_seconds").runbooks("EtcdBackendCommitSlow").empty(noDigest)
+}
+
+func peerRoundTrips(description string) *panel {
+	return graph("Peer round trips, p99", description,
+		q("{{cluster}} {{member}} to {{peer}}", members.quantile("0.99", "cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
+		unit("s").logarithmic().runbooks("EtcdPeerRoundTripSlow").empty(noDigest)
 }
 
 func clients() []*panel {

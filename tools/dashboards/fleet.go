@@ -8,7 +8,7 @@ func fleet() *dashboard {
 	d.marks(leaderChanged, membershipChanged)
 	d.row("Clusters", append(fleetCounts(), fleetTable(), ourFiring().size(24, 6))...)
 	d.row("Trends", fleetLines()...)
-	d.row("Certificates and monitoring", certificates(12), rounds(12))
+	d.row("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
@@ -103,7 +103,7 @@ func firing(description string, who column, query string) *panel {
 }
 
 // certificates lists the certificates that expire first.
-func certificates(width int) *panel {
+func certificates() *panel {
 	ends := most("min", "cluster, endpoint, file, kind, subject", clusters.of("etcd_monitor_certificate_not_after_timestamp_seconds"))
 	return table("Certificates by expiry", "The certificates that endpoints presented in the last TLS handshake, and etcd-monitor's own files.",
 		[]column{
@@ -114,12 +114,12 @@ func certificates(width int) *panel {
 			{title: "Subject", label: "subject"},
 		},
 		column{title: "Expires in", query: "bottomk(20, " + ends + " - time())", unit: "dtdurations", steps: steps("red", 604800, "orange", 2592000, "green"), width: 140},
-	).size(width, 8).sorted("Expires in").empty("No certificates: the clusters do not use TLS").runbooks("EtcdCertificateExpiring")
+	).size(12, 8).sorted("Expires in").empty("No certificates: the clusters do not use TLS").runbooks("EtcdCertificateExpiring")
 }
 
 // rounds shows whether the data on the dashboard are up to date.
-func rounds(width int) *panel {
+func rounds() *panel {
 	return graph("Duration of checks", "How long etcd-monitor takes to check each cluster. A member that hangs delays it until the timeout, up to five seconds.",
 		q("{{cluster}}", clusters.gauge(perCluster, "etcd_monitor_scrape_duration_seconds"))).
-		size(width, 8).unit("s").runbooks("EtcdMonitorScrapeSlow", "EtcdMonitorScrapeErrors")
+		size(12, 8).unit("s").runbooks("EtcdMonitorScrapeSlow", "EtcdMonitorScrapeErrors")
 }

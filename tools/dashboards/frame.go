@@ -14,8 +14,7 @@ func newDashboard(name, title, description string) *dashboard {
 			{Title: "etcd", Type: "dashboards", Icon: "external link", Tags: []string{tag}, IncludeVars: true, KeepTime: true},
 			{Title: "Runbooks", Type: "link", Icon: "doc", Tooltip: "What to do about each alert", URL: base, Tags: []string{}, TargetBlank: true},
 		},
-		Annotations: annotationList{List: []annotation{}},
-		Templating: variableList{List: []variable{{
+		Templating: list[variable]{List: []variable{{
 			Name: "datasource", Label: "Data source", Type: "datasource", Query: "prometheus", Refresh: 1,
 		}}},
 	}
@@ -43,13 +42,10 @@ func (d *dashboard) chooseFound(name, label, query string) {
 
 // marks adds annotations: events that explain changes in the graphs.
 func (d *dashboard) marks(all ...annotation) {
-	for i := range all {
-		all[i].Datasource, all[i].Enable = chosen, true
-		if all[i].Step == "" {
-			all[i].Step = "60s"
-		}
+	for _, a := range all {
+		a.Datasource, a.Enable, a.Step = chosen, true, "60s"
+		d.Annotations.List = append(d.Annotations.List, a)
 	}
-	d.Annotations.List = append(d.Annotations.List, all...)
 }
 
 // leaderChanged takes the time of the change from the metric's value, which is
@@ -75,8 +71,7 @@ func (d *dashboard) row(title string, panels ...*panel) {
 	for _, p := range d.Panels {
 		y = max(y, p.GridPos.Y+p.GridPos.H)
 	}
-	open, none := false, []*panel{}
-	d.add(&panel{Type: "row", Title: title, GridPos: gridPos{H: 1, W: 24, Y: y}, Collapsed: &open, Panels: &none})
+	d.add(&panel{Type: "row", Title: title, GridPos: gridPos{H: 1, W: 24, Y: y}, Collapsed: new(false), Panels: []*panel{}})
 	y++
 	x, height := 0, 0
 	for _, p := range panels {

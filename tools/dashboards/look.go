@@ -42,7 +42,7 @@ func (p *panel) custom(key string, value any) *panel {
 }
 
 func (p *panel) option(key string, value any) *panel {
-	p.Options.(map[string]any)[key] = value
+	p.Options[key] = value
 	return p
 }
 
@@ -66,6 +66,12 @@ func (p *panel) override(id string, what any, properties ...property) *panel {
 	return p
 }
 
+// How the line of a limit is drawn.
+var (
+	dashed   = property{"custom.lineStyle", map[string]any{"fill": "dash", "dash": []int{8, 6}}}
+	unfilled = property{"custom.fillOpacity", 0}
+)
+
 // limits draws thresholds of etcd-monitor as dashed lines, at most two: one for
 // warnings and one for critical alerts.
 func (p *panel) limits(names ...string) *panel {
@@ -73,11 +79,9 @@ func (p *panel) limits(names ...string) *panel {
 		t := q("limit: "+name, limit(name))
 		t.RefID = []string{"Limit", "Critical"}[i]
 		p.Targets = append(p.Targets, t)
-		p.override("byFrameRefID", t.RefID,
-			property{"color", color{"fixed", []string{"orange", "red"}[i]}},
-			property{"custom.lineStyle", map[string]any{"fill": "dash", "dash": []int{8, 6}}},
-			property{"custom.fillOpacity", 0},
-			property{"custom.hideFrom", map[string]bool{"legend": true, "tooltip": false, "viz": false}})
+		fixed := property{"color", color{"fixed", []string{"orange", "red"}[i]}}
+		unlisted := property{"custom.hideFrom", map[string]bool{"legend": true, "tooltip": false, "viz": false}}
+		p.override("byFrameRefID", t.RefID, fixed, dashed, unfilled, unlisted)
 	}
 	return p
 }
@@ -101,17 +105,9 @@ func (p *panel) colors(first string, from ...any) *panel {
 func steps(first string, from ...any) *thresholds {
 	t := &thresholds{Mode: "absolute", Steps: []step{{nil, first}}}
 	for i := 0; i+1 < len(from); i += 2 {
-		value := number(from[i])
-		t.Steps = append(t.Steps, step{&value, from[i+1].(string)})
+		t.Steps = append(t.Steps, step{from[i], from[i+1].(string)})
 	}
 	return t
-}
-
-func number(v any) float64 {
-	if n, ok := v.(int); ok {
-		return float64(n)
-	}
-	return v.(float64)
 }
 
 func (p *panel) words(m []mapping) *panel {

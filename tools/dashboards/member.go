@@ -42,19 +42,13 @@ func resources() []*panel {
 			unit("short").runbooks("EtcdCPUHigh").empty(noDigest),
 		graph("Memory", "Resident memory. Requires the digest.", q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_resident_memory_bytes"))).
 			unit("bytes").runbooks("EtcdMemoryHigh").empty(noDigest),
-		graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Requires the digest. Dashed lines: the alert thresholds.",
-			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_wal_fsync_duration_seconds"))).unit("s").logarithmic().
-			limits("wal_fsync_p99_seconds_warning", "wal_fsync_p99_seconds_critical").runbooks("EtcdWALFsyncSlow").empty(noDigest),
-		graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Requires the digest. Dashed line: the alert threshold.",
-			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_backend_commit_duration_seconds"))).unit("s").logarithmic().
-			limits("backend_commit_p99_seconds").runbooks("EtcdBackendCommitSlow").empty(noDigest),
+		walFsync(),
+		backendCommit(),
 		graph("Network", "Bytes per second sent, and received (below zero), in the member's network namespace. etcd 3.6 and later. Requires the digest.",
 			q("{{cluster}} {{member}} sent", m.rate(perMember, "etcd_monitor_member_network_transmit_bytes_total")),
 			q("{{cluster}} {{member}} received", "-"+m.rate(perMember, "etcd_monitor_member_network_receive_bytes_total"))).
 			unit("binBps").empty("Requires etcd 3.6 or later, and the digest"),
-		graph("Peer round trips, p99", "Round-trip time from the member to each of its peers. Requires the digest.",
-			q("{{cluster}} {{member}} to {{peer}}", m.quantile("0.99", "cluster, member, peer", "etcd_monitor_member_peer_round_trip_duration_seconds"))).
-			unit("s").logarithmic().runbooks("EtcdPeerRoundTripSlow").empty(noDigest),
+		peerRoundTrips("Round-trip time from the member to each of its peers. Requires the digest."),
 		graph("Slow applies, reads and heartbeats", "Per second: applies over 100 ms, confirmed reads that waited for the leader, heartbeats that a busy leader sent late. Requires the digest.",
 			q("{{cluster}} {{member}} applies", m.rate(perMember, "etcd_monitor_member_slow_applies_total")),
 			q("{{cluster}} {{member}} reads", m.rate(perMember, "etcd_monitor_member_slow_reads_total")),

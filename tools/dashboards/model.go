@@ -6,21 +6,21 @@ package main
 const schemaVersion = 42
 
 type dashboard struct {
-	UID           string         `json:"uid"`
-	Title         string         `json:"title"`
-	Description   string         `json:"description"`
-	Tags          []string       `json:"tags"`
-	SchemaVersion int            `json:"schemaVersion"`
-	Version       int            `json:"version"`
-	Editable      bool           `json:"editable"`
-	GraphTooltip  int            `json:"graphTooltip"` // 1: the crosshair is shared
-	Refresh       string         `json:"refresh"`
-	Time          timeRange      `json:"time"`
-	Timezone      string         `json:"timezone"`
-	Links         []link         `json:"links"`
-	Annotations   annotationList `json:"annotations"`
-	Templating    variableList   `json:"templating"`
-	Panels        []*panel       `json:"panels"`
+	UID           string           `json:"uid"`
+	Title         string           `json:"title"`
+	Description   string           `json:"description"`
+	Tags          []string         `json:"tags"`
+	SchemaVersion int              `json:"schemaVersion"`
+	Version       int              `json:"version"`
+	Editable      bool             `json:"editable"`
+	GraphTooltip  int              `json:"graphTooltip"` // 1: the crosshair is shared
+	Refresh       string           `json:"refresh"`
+	Time          timeRange        `json:"time"`
+	Timezone      string           `json:"timezone"`
+	Links         []link           `json:"links"`
+	Annotations   list[annotation] `json:"annotations"`
+	Templating    list[variable]   `json:"templating"`
+	Panels        []*panel         `json:"panels"`
 }
 
 type timeRange struct {
@@ -49,8 +49,8 @@ type link struct {
 	KeepTime    bool     `json:"keepTime"`
 }
 
-type annotationList struct {
-	List []annotation `json:"list"`
+type list[T any] struct {
+	List []T `json:"list"`
 }
 
 // annotation is a query whose results are events. The fields below Expr belong
@@ -66,10 +66,6 @@ type annotation struct {
 	TitleFormat     string `json:"titleFormat"`
 	TextFormat      string `json:"textFormat"`
 	UseValueForTime bool   `json:"useValueForTime"` // the value is the event's time in ms
-}
-
-type variableList struct {
-	List []variable `json:"list"`
 }
 
 type variable struct {
@@ -98,11 +94,11 @@ type panel struct {
 	Datasource      *source          `json:"datasource,omitempty"`
 	Targets         []target         `json:"targets,omitempty"`
 	FieldConfig     *fieldConfig     `json:"fieldConfig,omitempty"`
-	Options         any              `json:"options,omitempty"`
+	Options         map[string]any   `json:"options,omitempty"`
 	Transformations []transformation `json:"transformations,omitempty"`
 	Links           []link           `json:"links,omitempty"`
 	Collapsed       *bool            `json:"collapsed,omitempty"` // rows only, as is Panels
-	Panels          *[]*panel        `json:"panels,omitempty"`
+	Panels          []*panel         `json:"panels,omitzero"`
 }
 
 type gridPos struct {
@@ -163,8 +159,8 @@ type thresholds struct {
 }
 
 type step struct {
-	Value *float64 `json:"value"` // null for the first
-	Color string   `json:"color"`
+	Value any    `json:"value"` // a number; null for the first
+	Color string `json:"color"`
 }
 
 type override struct {

@@ -1,5 +1,7 @@
 package main
 
+import "cmp"
+
 // q is a query over the time range. legend names its series, with {{label}} as
 // a placeholder.
 func q(legend, expr string) target {
@@ -17,20 +19,19 @@ func now(legend, expr string) target {
 // description and queries.
 func panelOf(kind, title, description string, width, height int, targets []target) *panel {
 	for i := range targets {
-		if targets[i].RefID == "" {
-			targets[i].RefID = string(rune('A' + i))
-		}
+		targets[i].RefID = cmp.Or(targets[i].RefID, string(rune('A'+i)))
 	}
 	return &panel{
 		Type: kind, Title: title, Description: description, GridPos: gridPos{H: height, W: width},
 		Datasource: &chosen, Targets: targets,
-		FieldConfig: &fieldConfig{Defaults: field{Color: &color{Mode: "palette-classic"}}, Overrides: []override{}},
+		FieldConfig: &fieldConfig{Defaults: field{Color: &color{Mode: "thresholds"}}, Overrides: []override{}},
 	}
 }
 
 // graph draws lines over time.
 func graph(title, description string, targets ...target) *panel {
 	p := panelOf("timeseries", title, description, 8, 8, targets)
+	p.FieldConfig.Defaults.Color = &color{Mode: "palette-classic"}
 	p.FieldConfig.Defaults.Custom = map[string]any{
 		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "spanNulls": false,
 		"axisSoftMin": 0, "thresholdsStyle": map[string]any{"mode": "off"},
@@ -43,17 +44,12 @@ func graph(title, description string, targets ...target) *panel {
 }
 
 func legendOf(mode string, calcs ...string) map[string]any {
-	if calcs == nil {
-		calcs = []string{}
-	}
-	return map[string]any{"displayMode": mode, "placement": "bottom", "showLegend": true, "calcs": calcs}
+	return map[string]any{"displayMode": mode, "placement": "bottom", "showLegend": true, "calcs": append([]string{}, calcs...)}
 }
 
 // stat shows single values in large type, coloured by thresholds.
 func stat(title, description string, targets ...target) *panel {
-	p := panelOf("stat", title, description, 3, 4, targets)
-	p.FieldConfig.Defaults.Color = &color{Mode: "thresholds"}
-	p.FieldConfig.Defaults.Thresholds = steps("green")
+	p := panelOf("stat", title, description, 3, 4, targets).colors("green")
 	p.Options = map[string]any{
 		"graphMode": "none", "colorMode": "background", "justifyMode": "auto", "textMode": "auto", "wideLayout": true,
 		"orientation": "auto", "showPercentChange": false, "percentChangeColorMode": "standard", "reduceOptions": lastValue(),
@@ -67,9 +63,7 @@ func lastValue() map[string]any {
 
 // timeline shows states as coloured bars over time.
 func timeline(title, description string, targets ...target) *panel {
-	p := panelOf("state-timeline", title, description, 24, 6, targets)
-	p.FieldConfig.Defaults.Color = &color{Mode: "thresholds"}
-	p.FieldConfig.Defaults.Thresholds = steps("text")
+	p := panelOf("state-timeline", title, description, 24, 6, targets).colors("text")
 	p.FieldConfig.Defaults.Custom = map[string]any{"lineWidth": 0, "fillOpacity": 80}
 	p.Options = map[string]any{
 		"showValue": "auto", "rowHeight": 0.85, "mergeValues": true, "alignValue": "left",
@@ -81,9 +75,7 @@ func timeline(title, description string, targets ...target) *panel {
 
 // bars shows the latest values as bars.
 func bars(title, description string, targets ...target) *panel {
-	p := panelOf("bargauge", title, description, 8, 8, targets)
-	p.FieldConfig.Defaults.Color = &color{Mode: "thresholds"}
-	p.FieldConfig.Defaults.Thresholds = steps("green")
+	p := panelOf("bargauge", title, description, 8, 8, targets).colors("green")
 	p.Options = map[string]any{
 		"displayMode": "basic", "orientation": "horizontal", "valueMode": "color", "namePlacement": "auto", "showUnfilled": true,
 		"sizing": "auto", "minVizWidth": 8, "minVizHeight": 16, "maxVizHeight": 40,

@@ -1,6 +1,6 @@
 package main
 
-import "strconv"
+import "fmt"
 
 // column is a query that fills one column of a table. The columns that identify
 // a row come from labels.
@@ -20,19 +20,13 @@ type column struct {
 // come first; each further column is a query.
 func table(title, description string, keys []column, columns ...column) *panel {
 	p := panelOf("table", title, description, 24, 8, nil)
-	p.FieldConfig.Defaults = field{
-		Color:  &color{Mode: "thresholds"},
-		Custom: map[string]any{"align": "auto", "inspect": false, "filterable": true, "cellOptions": map[string]any{"type": "auto"}},
-	}
+	p.FieldConfig.Defaults.Custom = map[string]any{"align": "auto", "inspect": false, "filterable": true, "cellOptions": map[string]any{"type": "auto"}}
 	p.Options = map[string]any{"showHeader": true, "frameIndex": 0, "cellHeight": "sm"}
 
 	hidden := map[string]bool{"Time": true}
 	names, order := map[string]string{}, map[string]int{}
 	place := func(name string, c column) {
-		if c.title != "" {
-			names[name] = c.title
-		}
-		order[name] = len(order)
+		names[name], order[name] = c.title, len(order)
 		p.override("byName", c.title, c.properties()...)
 	}
 	for _, k := range keys {
@@ -97,21 +91,11 @@ func (p *panel) sorted(title string) *panel {
 	return p.option("sortBy", []map[string]any{{"displayName": title, "desc": false}})
 }
 
-// says maps numbers to words and colours: says(0, "lost", "red", 1, "yes", "green").
+// says maps values to words and colours: says(0, "lost", "red", 1, "yes", "green").
 func says(all ...any) []mapping {
 	options := map[string]result{}
 	for i := 0; i+2 < len(all); i += 3 {
-		value := strconv.FormatFloat(number(all[i]), 'f', -1, 64)
-		options[value] = result{Text: all[i+1].(string), Color: all[i+2].(string), Index: i / 3}
-	}
-	return []mapping{{"value", options}}
-}
-
-// saysText maps words to themselves, in colour.
-func saysText(all ...string) []mapping {
-	options := map[string]result{}
-	for i := 0; i+1 < len(all); i += 2 {
-		options[all[i]] = result{Text: all[i], Color: all[i+1], Index: i / 2}
+		options[fmt.Sprint(all[i])] = result{Text: all[i+1].(string), Color: all[i+2].(string), Index: i / 3}
 	}
 	return []mapping{{"value", options}}
 }
@@ -121,5 +105,5 @@ var (
 	upWords     = says(1, "yes", "green", 0, "NO", "red")
 	stateWords  = says(-1, "unknown", "text", 0, "down", "red", 1, "up, unconfirmed", "orange", 3, "follower", "green",
 		5, "leads, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
-	severityWords = saysText("critical", "red", "warning", "orange", "info", "blue")
+	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue")
 )
