@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // Cluster is a running etcd cluster. Its methods are safe for concurrent use,
@@ -21,11 +22,12 @@ type Cluster struct {
 	certs certs
 	net   *network
 
+	clones atomic.Int64 // how many there are
+
 	mu        sync.Mutex // guards the fields below
 	members   []*Member
-	clones    []*Member
 	unstarted []unstarted
-	helpers   []*process // gateways and gRPC proxies
+	processes []*process // all that were ever started: members, clones, gateways and gRPC proxies
 	password  string     // root's password, once authentication is on
 }
 
@@ -103,12 +105,12 @@ func (c *Cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// each runs f for all members concurrently and joins the errors.
-func each(members []*Member, f func(*Member) error) error {
-	errs := make([]error, len(members))
+// each runs f for all items concurrently and joins the errors.
+func each[T any](items []T, f func(T) error) error {
+	errs := make([]error, len(items))
 	var wg sync.WaitGroup
-	for i, m := range members {
-		wg.Go(func() { errs[i] = f(m) })
+	for i, item := range items {
+		wg.Go(func() { errs[i] = f(item) })
 	}
 	wg.Wait()
 	return errors.Join(errs...)
@@ -117,13 +119,9 @@ func each(members []*Member, f func(*Member) error) error {
 // Close kills all processes of the cluster and removes its directory.
 func (c *Cluster) Close() error {
 	c.mu.Lock()
-	all := slices.Concat(c.members, c.clones)
-	helpers := c.helpers
+	all := c.processes
 	c.mu.Unlock()
-	err := each(all, (*Member).Kill)
-	for _, h := range helpers {
-		err = errors.Join(err, h.kill())
-	}
+	err := each(all, (*process).kill)
 	c.net.close()
 	return errors.Join(err, os.RemoveAll(c.dir))
 }
@@ -173,14 +171,6 @@ func (c *Cluster) addMember(m *Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.members = append(c.members, m)
-}
-
-// addClone returns how many clones there are.
-func (c *Cluster) addClone(m *Member) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.clones = append(c.clones, m)
-	return len(c.clones)
 }
 
 // logs returns the end of each member's log.

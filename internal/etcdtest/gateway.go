@@ -44,13 +44,10 @@ func (c *Cluster) helper(ctx context.Context, kind string, flags []string) (stri
 	}
 	args := append([]string{kind, "start", "--listen-addr=" + addr, "--endpoints=" + strings.Join(members, ",")}, flags...)
 	log := filepath.Join(c.dir, kind+".log")
-	p, err := launch(c.o.Binary, args, log)
+	p, err := c.launch(c.o.Binary, args, log)
 	if err != nil {
 		return "", err
 	}
-	c.mu.Lock()
-	c.helpers = append(c.helpers, p)
-	c.mu.Unlock()
 	for {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 		switch {

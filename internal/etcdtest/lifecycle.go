@@ -33,7 +33,7 @@ func (m *Member) Launch(flags ...string) error {
 	if m.Running() {
 		return fmt.Errorf("%s is already running", m.name)
 	}
-	p, err := launch(m.binary, append(m.c.flags(m), flags...), m.log)
+	p, err := m.c.launch(m.binary, append(m.c.flags(m), flags...), m.log)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)
 	}
@@ -140,7 +140,7 @@ func (c *Cluster) CloneDataDir(ctx context.Context, i int) (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	suffix := fmt.Sprintf("-clone%d", c.addClone(clone))
+	suffix := fmt.Sprintf("-clone%d", c.clones.Add(1))
 	clone.dataDir += suffix
 	clone.log = m.dataDir + suffix + ".log"
 	if err := os.CopyFS(clone.dataDir, os.DirFS(m.dataDir)); err != nil {

@@ -128,19 +128,11 @@ func (m *Member) PeerURL() string {
 }
 
 // Running reports whether the member has a process, frozen or not.
-func (m *Member) Running() bool {
-	p := m.process.Load()
-	return p != nil && p.running()
-}
+func (m *Member) Running() bool { return m.process.Load().running() }
 
 // Kill ends the member's process with SIGKILL and waits for its end. It does
 // nothing if the member is not running.
-func (m *Member) Kill() error {
-	if !m.Running() {
-		return nil
-	}
-	return m.process.Load().kill()
-}
+func (m *Member) Kill() error { return m.process.Load().kill() }
 
 // Stop ends the member's process with SIGTERM, as an init system does, and
 // waits for its end. If ctx ends first, it kills the process and returns the

@@ -24,7 +24,8 @@ type process struct {
 }
 
 // launch runs etcd with args, using binary, or this binary if that is empty.
-func launch(binary string, args []string, logPath string) (*process, error) {
+// Close kills it.
+func (c *Cluster) launch(binary string, args []string, logPath string) (*process, error) {
 	env := environ()
 	if binary == "" {
 		self, err := os.Executable()
@@ -57,7 +58,11 @@ func launch(binary string, args []string, logPath string) (*process, error) {
 		defer ended()
 		_ = cmd.Wait() // closes the pipe; how it ended is in cmd.ProcessState
 	}()
-	return &process{cmd: cmd, pipe: pipe, log: logPath, alive: alive}, nil
+	p := &process{cmd: cmd, pipe: pipe, log: logPath, alive: alive}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.processes = append(c.processes, p)
+	return p, nil
 }
 
 // environ returns our environment without variables that etcd would interpret
@@ -66,10 +71,14 @@ func environ() []string {
 	return slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "ETCD_") })
 }
 
-func (p *process) running() bool { return p.alive.Err() == nil }
+// running is false for nil, a process that was never started.
+func (p *process) running() bool { return p != nil && p.alive.Err() == nil }
 
 // kill kills the process immediately, frozen or not, and waits for its end.
 func (p *process) kill() error {
+	if !p.running() {
+		return nil
+	}
 	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("kill process %d: %w", p.cmd.Process.Pid, err)
 	}

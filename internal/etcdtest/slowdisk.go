@@ -20,7 +20,7 @@ func (m *Member) SlowDisk(delay time.Duration) error {
 		return fmt.Errorf("slow down the disk of %s: the cluster was started without Options.Fsync", m.name)
 	case m.binary != "":
 		return fmt.Errorf("slow down the disk of %s: another etcd runs there: %w", m.name, errors.ErrUnsupported)
-	case p == nil || !p.running():
+	case !p.running():
 		return fmt.Errorf("slow down the disk of %s: it does not run", m.name)
 	}
 	before := answers(m.log)
