@@ -33,7 +33,11 @@ func (p *proxy) serve() {
 // pass connects to the member and copies in both directions until both have
 // ended.
 func (p *proxy) pass(in net.Conn) {
-	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, in: in, gone: make(chan struct{})}
+	c := &conn{net: p.net, callee: p.callee, dialler: p.dialler, gone: make(chan struct{})}
+	c.abort = sync.OnceFunc(func() {
+		reset(in)
+		close(c.gone)
+	})
 	if !p.net.track(c) {
 		reset(in)
 		return
@@ -67,17 +71,8 @@ type conn struct {
 	peerID          string // of the member that dials, as it writes it
 	stream          bool   // carries raft's messages from callee to dialler
 
-	in   net.Conn
-	once sync.Once
-	gone chan struct{} // closed by abort
-}
-
-// abort closes the connection immediately.
-func (c *conn) abort() {
-	c.once.Do(func() {
-		reset(c.in)
-		close(c.gone)
-	})
+	abort func()        // closes the connection immediately
+	gone  chan struct{} // closed by abort
 }
 
 // chunk is data in transit, with its time of arrival.

@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"bytes"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -98,7 +99,7 @@ func (p *port) sort(c *conn) {
 		_ = c.Close()
 		return
 	}
-	c.unread = first
+	c.in = io.MultiReader(bytes.NewReader(first), c.Conn)
 	to := p.rpc
 	if config != nil || string(first) == http.MethodGet {
 		to = p.web
@@ -190,19 +191,12 @@ func reset(c net.Conn) {
 // conn is a connection that is counted while it is open.
 type conn struct {
 	net.Conn
-	p      *port
-	slow   bool
-	unread []byte // of what was looked at
+	p    *port
+	slow bool
+	in   io.Reader // what was looked at, and then the rest
 }
 
-func (c *conn) Read(b []byte) (int, error) {
-	if len(c.unread) > 0 {
-		n := copy(b, c.unread)
-		c.unread = c.unread[n:]
-		return n, nil
-	}
-	return c.Conn.Read(b)
-}
+func (c *conn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
 // hang sends nothing until the other end gives up.
 func (c *conn) hang() {
