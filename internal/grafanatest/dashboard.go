@@ -23,8 +23,6 @@ type Link struct {
 	Title, Type, URL      string
 	Tags                  []string
 	IncludeVars, KeepTime bool
-	TargetBlank           bool
-	Icon, Tooltip         string
 }
 
 // Source names a data source.
@@ -32,10 +30,9 @@ type Source struct{ Type, UID string }
 
 // Annotation is a query that returns events.
 type Annotation struct {
-	Name, IconColor, Expr, Step      string
-	TitleFormat, TextFormat, TagKeys string
-	Datasource                       Source
-	Enable, UseValueForTime          bool
+	Name, IconColor, Expr, Step, TextFormat string
+	Datasource                              Source
+	Enable, UseValueForTime                 bool
 }
 
 // Variable is a variable that users select above the panels.
@@ -117,11 +114,7 @@ type Override struct {
 type Options struct {
 	TextMode, DisplayMode string
 	SortBy                []SortBy
-	Legend                struct {
-		DisplayMode string
-		ShowLegend  bool
-		Calcs       []string
-	}
+	Legend                struct{ DisplayMode string }
 }
 
 // SortBy is a column by which a table is sorted.
