@@ -22,46 +22,54 @@ func addCheck(app *kingpin.Application) []verb {
 	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check)}
 }
 
-// addCheckConfig adds the command that validates a configuration exactly as serve does.
+// checkConfig validates a configuration exactly as serve does.
+type checkConfig struct {
+	serve     *serveFlags
+	file      string
+	flagGiven bool
+	print     bool
+}
+
 func addCheckConfig(check *kingpin.CmdClause) verb {
 	cmd := check.Command("config", "Validate a configuration file, together with the flags of serve and the ETCD_MONITOR_* variables.")
-	serve := newServeFlags(cmd)
-	var flagGiven bool
-	cmd.GetFlag("config.file").IsSetByUser(&flagGiven)
-	values := cmd.Flag("print", "Print every setting with its value and where it was set. Secrets are masked.").NoEnvar().Bool()
-	file := cmd.Arg("FILE", "The configuration file, as an alternative to --config.file.").String()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
-		if *file != "" {
-			if flagGiven && *file != serve.settings.file {
-				return usageError{errors.New("use either FILE or --config.file, not both")}
-			}
-			serve.settings.file = *file
+	c := &checkConfig{serve: newServeFlags(cmd)}
+	cmd.GetFlag("config.file").IsSetByUser(&c.flagGiven)
+	cmd.Flag("print", "Print every setting with its value and where it was set. Secrets are masked.").NoEnvar().BoolVar(&c.print)
+	cmd.Arg("FILE", "The configuration file, as an alternative to --config.file.").StringVar(&c.file)
+	return verb{cmd.FullCommand(), c.run}
+}
+
+func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if c.file != "" {
+		if c.flagGiven && c.file != c.serve.settings.file {
+			return usageError{errors.New("use either FILE or --config.file, not both")}
 		}
-		loaded, err := serve.load(ctx)
-		if err != nil {
-			return err
+		c.serve.settings.file = c.file
+	}
+	loaded, err := c.serve.load(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.serve.check(ctx, loaded); err != nil {
+		return err
+	}
+	f := loaded.File
+	for _, w := range append(loaded.Warnings, checkHistory(ctx, f)...) {
+		if w.Key != "" { // otherwise it is about the whole file
+			w.Message = w.Key + ": " + w.Message
 		}
-		if err := serve.check(ctx, loaded); err != nil {
-			return err
+		fmt.Fprintf(stderr, "%s: warning: %s\n", w.Origin, w.Message)
+	}
+	if c.print {
+		for _, v := range f.Values() {
+			fmt.Fprintf(stdout, "%s: %s # %s\n", v.Key, v.Text, v.Origin)
 		}
-		f := loaded.File
-		for _, w := range append(loaded.Warnings, checkHistory(ctx, f)...) {
-			if w.Key != "" { // otherwise it is about the whole file
-				w.Message = w.Key + ": " + w.Message
-			}
-			fmt.Fprintf(stderr, "%s: warning: %s\n", w.Origin, w.Message)
-		}
-		if *values {
-			for _, v := range f.Values() {
-				fmt.Fprintf(stdout, "%s: %s # %s\n", v.Key, v.Text, v.Origin)
-			}
-			return nil
-		}
-		name := cmp.Or(serve.settings.file, "the configuration from flags and variables")
-		fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, cluster.Count(len(f.Clusters()), "cluster"))
-		printAccess(stdout, f)
 		return nil
-	}}
+	}
+	name := cmp.Or(c.serve.settings.file, "the configuration from flags and variables")
+	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, cluster.Count(len(f.Clusters()), "cluster"))
+	printAccess(stdout, f)
+	return nil
 }
 
 // check returns the errors that run would have with this configuration.

@@ -36,42 +36,51 @@ var exits = []struct {
 	{cluster.Unhealthy, exitUnhealthy}, {cluster.HealthUnknown, exitHealthUnknown}, {cluster.Degraded, exitDegraded},
 }
 
+// diagnoseFlags are the flags of diagnose.
+type diagnoseFlags struct {
+	settings *settings
+	cluster  string
+	format   string
+	hash     bool
+	duration time.Duration
+}
+
 func addDiagnose(a *kingpin.Application) verb {
 	cmd := a.Command("diagnose", "Observe clusters for a few seconds, then print what is wrong and what to do next. "+
 		"This does not write to etcd. Exit codes: 0 healthy, 1 diagnosis failed, 2 invalid flags, 3 degraded, 4 unhealthy, 5 unknown. With several clusters, the worst one counts.")
-	s := addSettings(cmd, "etcd", "monitoring.thresholds")
-	var format string
-	var period time.Duration
-	only := cmd.Flag("cluster", "Diagnose only this cluster of the configuration.").NoEnvar().String()
-	setFlag(cmd, &format, "format", "text", "Output format: text, markdown or json.", oneOf(diagnose.Formats...)).NoEnvar()
-	hash := cmd.Flag("hash", "Also check that all members have the same data. Members are checked one at a time; each reads its whole database and does not apply any writes meanwhile.").NoEnvar().Bool()
-	setFlag(cmd, &period, "duration", "5s", "How long to observe the clusters.", duration(2*time.Second)).NoEnvar()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-		watched, err := watch(ctx, s, *only, period/2)
-		if err != nil {
-			return err
-		}
-		defer watched.Stop()
-		watched.AwaitTurns(ctx)
-		var failures map[string]string
-		if *hash {
-			failures = compareData(ctx, watched)
-		}
-		if !etcd.Sleep(ctx, period) {
-			return interrupted(ctx, errors.New("interrupted"))
-		}
-		last, cancel := context.WithTimeout(ctx, 9*time.Second) // it takes up to five to confirm a lost quorum
-		defer cancel()
-		reports := reportsOf(watched, watched.Views(last), failures)
-		colours := format == "text" && colourful(stdout)
-		if colours {
-			stdout = direct(stdout)
-		}
-		if err := diagnose.Write(stdout, format, colours, reports...); err != nil {
-			return fmt.Errorf("standard output: %w", err)
-		}
-		return verdictOf(reports)
-	}}
+	f := &diagnoseFlags{settings: addSettings(cmd, "etcd", "monitoring.thresholds")}
+	cmd.Flag("cluster", "Diagnose only this cluster of the configuration.").NoEnvar().StringVar(&f.cluster)
+	setFlag(cmd, &f.format, "format", "text", "Output format: text, markdown or json.", oneOf(diagnose.Formats...)).NoEnvar()
+	cmd.Flag("hash", "Also check that all members have the same data. Members are checked one at a time; each reads its whole database and does not apply any writes meanwhile.").NoEnvar().BoolVar(&f.hash)
+	setFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", duration(2*time.Second)).NoEnvar()
+	return verb{cmd.FullCommand(), f.run}
+}
+
+func (f *diagnoseFlags) run(ctx context.Context, stdout, _ io.Writer) error {
+	watched, err := watch(ctx, f.settings, f.cluster, f.duration/2)
+	if err != nil {
+		return err
+	}
+	defer watched.Stop()
+	watched.AwaitTurns(ctx)
+	var failures map[string]string
+	if f.hash {
+		failures = compareData(ctx, watched)
+	}
+	if !etcd.Sleep(ctx, f.duration) {
+		return interrupted(ctx, errors.New("interrupted"))
+	}
+	last, cancel := context.WithTimeout(ctx, 9*time.Second) // it takes up to five to confirm a lost quorum
+	defer cancel()
+	reports := reportsOf(watched, watched.Views(last), failures)
+	colours := f.format == "text" && colourful(stdout)
+	if colours {
+		stdout = direct(stdout)
+	}
+	if err := diagnose.Write(stdout, f.format, colours, reports...); err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	return verdictOf(reports)
 }
 
 // compareData compares the members' data, for all clusters in parallel. It returns the

@@ -17,50 +17,58 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
+// renderAlertmanager generates the configuration of Alertmanager from ours.
+type renderAlertmanager struct {
+	settings   *settings
+	out        string
+	secretsDir string
+}
+
 func addRenderAlertmanager(render *kingpin.CmdClause) verb {
 	cmd := render.Command("alertmanager", "Generate a configuration for Alertmanager from the section alerts of the configuration file. It refers to secrets by file name and does not contain them.")
-	s := addSettings(cmd, "alerts", "alertmanager")
-	var out string
-	var o rules.DeliveryOptions
-	cmd.Flag("out", "Write alertmanager.yml and the directories templates and secrets to this directory instead of printing the configuration. The secrets are those from the configuration file.").PlaceHolder("DIR").NoEnvar().StringVar(&out)
-	cmd.Flag("secrets-dir", "Path of the directory secrets on the Alertmanager host, if it is not the same as here.").PlaceHolder("DIR").NoEnvar().StringVar(&o.SecretsDir)
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
-		if o.SecretsDir != "" && out == "" {
-			return usageError{errors.New("--secrets-dir needs --out")}
-		}
-		if o.SecretsDir != "" && !filepath.IsAbs(o.SecretsDir) {
-			return usageError{fmt.Errorf("--secrets-dir: %s is not an absolute path", o.SecretsDir)}
-		}
-		c, _, err := s.load(ctx)
-		if err != nil {
-			return blame(err)
-		}
-		if o.SecretsDir == "" && out != "" {
-			if o.SecretsDir, err = filepath.Abs(filepath.Join(out, "secrets")); err != nil {
-				return err
-			}
-		}
-		var guessed bool
-		if o.ConsoleURL, guessed, err = consoleURL(c); err != nil {
+	r := &renderAlertmanager{settings: addSettings(cmd, "alerts", "alertmanager")}
+	cmd.Flag("out", "Write alertmanager.yml and the directories templates and secrets to this directory instead of printing the configuration. The secrets are those from the configuration file.").PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
+	cmd.Flag("secrets-dir", "Path of the directory secrets on the Alertmanager host, if it is not the same as here.").PlaceHolder("DIR").NoEnvar().StringVar(&r.secretsDir)
+	return verb{cmd.FullCommand(), r.run}
+}
+
+func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if r.secretsDir != "" && r.out == "" {
+		return usageError{errors.New("--secrets-dir needs --out")}
+	}
+	if r.secretsDir != "" && !filepath.IsAbs(r.secretsDir) {
+		return usageError{fmt.Errorf("--secrets-dir: %s is not an absolute path", r.secretsDir)}
+	}
+	c, _, err := r.settings.load(ctx)
+	if err != nil {
+		return blame(err)
+	}
+	o := rules.DeliveryOptions{SecretsDir: r.secretsDir}
+	if o.SecretsDir == "" && r.out != "" {
+		if o.SecretsDir, err = filepath.Abs(filepath.Join(r.out, "secrets")); err != nil {
 			return err
 		}
-		alerts := c.Alerts()
-		d, err := rules.Alertmanager(alerts, o)
-		if errors.Is(err, rules.ErrSecrets) {
-			return fmt.Errorf("%w; use --out=DIR", err)
-		}
-		if err != nil {
-			return err
-		}
-		if guessed && alerts.Console.Enabled {
-			fmt.Fprintf(stderr, "etcd-monitor: warning: Alertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n", o.ConsoleURL)
-		}
-		if out == "" {
-			_, err = stdout.Write(d.Config)
-			return err
-		}
-		return writeDelivery(stdout, d, out, o.SecretsDir)
-	}}
+	}
+	var guessed bool
+	if o.ConsoleURL, guessed, err = consoleURL(c); err != nil {
+		return err
+	}
+	alerts := c.Alerts()
+	d, err := rules.Alertmanager(alerts, o)
+	if errors.Is(err, rules.ErrSecrets) {
+		return fmt.Errorf("%w; use --out=DIR", err)
+	}
+	if err != nil {
+		return err
+	}
+	if guessed && alerts.Console.Enabled {
+		fmt.Fprintf(stderr, "etcd-monitor: warning: Alertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n", o.ConsoleURL)
+	}
+	if r.out == "" {
+		_, err = stdout.Write(d.Config)
+		return err
+	}
+	return r.write(stdout, d, o.SecretsDir)
 }
 
 // consoleURL is the URL where Alertmanager can reach us. It is guessed if api.external_url is
@@ -80,12 +88,12 @@ func consoleURL(c *config.File) (url string, guessed bool, err error) {
 	return "http://" + net.JoinHostPort(host, port), true, nil
 }
 
-// writeDelivery writes all files to the directory out.
-func writeDelivery(stdout io.Writer, d *rules.Delivery, out, secretsDir string) error {
-	if err := os.MkdirAll(out, 0o755); err != nil {
+// write writes all files to the output directory.
+func (r *renderAlertmanager) write(stdout io.Writer, d *rules.Delivery, secretsDir string) error {
+	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(out) // so that symbolic links cannot lead outside
+	root, err := os.OpenRoot(r.out) // so that symbolic links cannot lead outside
 	if err != nil {
 		return err
 	}
@@ -108,7 +116,7 @@ func writeDelivery(stdout io.Writer, d *rules.Delivery, out, secretsDir string) 
 			return err
 		}
 	}
-	fmt.Fprintf(stdout, "SUCCESS: %s, %s, %s\n", filepath.Join(out, "alertmanager.yml"), cluster.Count(len(templates), "template"), cluster.Count(len(d.Secrets), "secret"))
+	fmt.Fprintf(stdout, "SUCCESS: %s, %s, %s\n", filepath.Join(r.out, "alertmanager.yml"), cluster.Count(len(templates), "template"), cluster.Count(len(d.Secrets), "secret"))
 	return nil
 }
 
