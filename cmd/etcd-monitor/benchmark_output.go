@@ -79,10 +79,12 @@ func (f *pushFlags) gateway(configured config.Pushgateway) benchmark.Gateway {
 
 // check rejects flags that have no effect without a Pushgateway.
 func (f *pushFlags) check(g benchmark.Gateway) error {
-	for name, given := range map[string]bool{"pushgateway.delete": f.delete, "push-required": f.required} {
-		if given && g.URL == "" {
-			return fmt.Errorf("--%s needs a Pushgateway: set --pushgateway.url or benchmark.pushgateway.url", name)
-		}
+	const lacking = " needs a Pushgateway: set --pushgateway.url or benchmark.pushgateway.url"
+	switch {
+	case g.URL == "" && f.delete:
+		return errors.New("--pushgateway.delete" + lacking)
+	case g.URL == "" && f.required:
+		return errors.New("--push-required" + lacking)
 	}
 	return nil
 }

@@ -139,18 +139,6 @@ func firstSentence(s string) string {
 	return strings.TrimSuffix(first, ".") + "."
 }
 
-// loneDash replaces the argument "-", which kingpin drops. Real arguments cannot
-// contain a zero byte.
-const loneDash = "\x00"
-
-// argument returns an argument as it was typed.
-func argument(parsed string) string {
-	if parsed == loneDash {
-		return "-"
-	}
-	return parsed
-}
-
 // run parses the arguments of a guarded command and runs it.
 func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, stderr io.Writer) int {
 	app := kingpin.New("etcd-monitor", g.help)
@@ -171,12 +159,9 @@ func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, std
 		if a == "--cluster" && g.name == "defrag" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
 			continue // in etcdctl, this selects all members, which is the default here
 		}
-		if a == "-" {
-			a = loneDash
-		}
 		line = append(line, a)
 	}
-	_, err := app.Parse(line)
+	_, err := parseLine(app, line)
 	if ended >= 0 {
 		return ended
 	}

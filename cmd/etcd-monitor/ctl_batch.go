@@ -89,7 +89,7 @@ const maxBatch = 64 << 20
 
 // read parses all commands before the first one runs.
 func (b *batch) read() ([]batchLine, error) {
-	name, from := argument(b.file), b.target.stdin
+	name, from := b.file, b.target.stdin
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {

@@ -39,11 +39,8 @@ func addCAS(cmd *kingpin.CmdClause, t *target) action {
 
 // swap interprets the flags and arguments.
 func (c *cas) swap() (ops.Swap, error) {
-	s := ops.Swap{Key: argument(c.key), Absent: c.absent, Revision: c.revision}
-	var values []string
-	for _, v := range c.values {
-		values = append(values, argument(v))
-	}
+	s := ops.Swap{Key: c.key, Absent: c.absent, Revision: c.revision}
+	values := c.values
 	switch {
 	case c.absent && c.given:
 		return s, usageError{errors.New("--absent and --prev-revision cannot be combined")}

@@ -48,7 +48,6 @@ func addSnapshotSave(cmd *kingpin.CmdClause, t *target) action {
 }
 
 func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error {
-	s.file = argument(s.file)
 	c, err := s.target.cluster(ctx)
 	if err != nil {
 		return err

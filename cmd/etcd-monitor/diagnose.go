@@ -57,7 +57,11 @@ func addDiagnose(a *kingpin.Application) verb {
 }
 
 func (f *diagnoseFlags) run(ctx context.Context, stdout, _ io.Writer) error {
-	watched, err := watch(ctx, f.settings, f.cluster, f.duration/2)
+	file, _, err := f.settings.load(ctx)
+	if err != nil {
+		return blame(err)
+	}
+	watched, err := watch(file, f.cluster, f.duration/2)
 	if err != nil {
 		return err
 	}
@@ -115,11 +119,7 @@ func verdictOf(reports []diagnose.Report) error {
 // watch starts to monitor the configured clusters, or one of them, with short intervals, as
 // it is only for a short time. interval is that of the members' own metrics. The caller must
 // call Stop.
-func watch(ctx context.Context, s *settings, only string, interval time.Duration) (*fleet.Fleet, error) {
-	file, _, err := s.load(ctx)
-	if err != nil {
-		return nil, blame(err)
-	}
+func watch(file *config.File, only string, interval time.Duration) (*fleet.Fleet, error) {
 	settings := app.SettingsOf(file, map[string]bool{"digest": true})
 	if only != "" {
 		c, err := pick(settings.Clusters, only)

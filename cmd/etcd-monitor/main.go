@@ -78,7 +78,7 @@ func runContext(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		_, err := fmt.Fprintln(stdout, strings.Join(complete(app, args[1:]), "\n"))
 		return fail(stderr, err)
 	}
-	name, err := app.Parse(args)
+	name, err := parseLine(app, args)
 	if ended >= 0 {
 		return ended
 	}

@@ -96,7 +96,7 @@ func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, 
 	if err := h.Open(ctx); err != nil {
 		return err
 	}
-	now, err := watch(ctx, r.settings, r.cluster, time.Second)
+	now, err := watch(c, r.cluster, time.Second)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,7 +22,8 @@ func TestRemediesTest(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	database, file := filepath.Join(dir, "history.db"), filepath.Join(dir, "monitor.yml")
-	write(t, file, "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: "+database+"}\n")
+	text := "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: " + database + "}\n"
+	write(t, file, text)
 	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 	code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
 	if code != 0 {
@@ -35,6 +37,9 @@ func TestRemediesTest(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("lacks %q:\n%s", want, out)
 		}
+	}
+	if got := runAs(t, os.Environ(), text, "etcd-monitor", "remedies", "test", "--config.file=/dev/stdin", "--from=5h"); !strings.Contains(got.out, "\neast: 1 proposal in ") {
+		t.Errorf("with the configuration from a pipe, which can be read only once: %+v", got)
 	}
 	if _, out, _ := command(t, "remedies", "test", "--config.file="+file, "--from=1m"); !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
 		t.Error(out)

@@ -19,7 +19,11 @@ func addTop(a *kingpin.Application) verb {
 		if !terminal(stdout) {
 			return errors.New("top needs a terminal: use diagnose to print a report")
 		}
-		watched, err := watch(ctx, s, "", 5*time.Second)
+		file, _, err := s.load(ctx)
+		if err != nil {
+			return blame(err)
+		}
+		watched, err := watch(file, "", 5*time.Second)
 		if err != nil {
 			return err
 		}

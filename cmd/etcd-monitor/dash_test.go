@@ -1,0 +1,36 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestLoneDash: "-" is standard input where the help says so, and otherwise a name like any other.
+func TestLoneDash(t *testing.T) {
+	t.Parallel()
+	history := "--storage.path=" + filepath.Join(t.TempDir(), "history.db")
+	for _, tt := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"import " + history + " -", exitOK, "0 rows imported"},
+		{"import - " + history, exitOK, "0 rows imported"},
+		{"import " + history + " - -", exitUsage, `unexpected argument "-"`},
+		{"check config -", exitFailed, "-: no such file"},
+		{"check config --config.file -", exitFailed, "-: no such file"},
+		{"check rules - absent.yml", exitFailed, "-: no such file"},
+		{"ctl census -", exitFailed, "-: no such file"},
+		{"ctl snapshot status -", exitFailed, "-: no such file"},
+		{"ctl snapshot check -", exitFailed, "-: no such file"},
+		{"ctl defrag --endpoints=127.0.0.1:1 --config.file -", exitFailed, "-: no such file"},
+		{"token robot --file -", exitOK, "Add this line"},
+	} {
+		got := runAs(t, os.Environ(), "", strings.Fields("etcd-monitor "+tt.args)...)
+		if got.code != tt.code || !strings.Contains(got.out+got.errs, tt.want) {
+			t.Errorf("%s: %+v, want exit %d and %q", tt.args, got, tt.code, tt.want)
+		}
+	}
+}
