@@ -62,6 +62,7 @@ func TestBenchmarkRequests(t *testing.T) {
 		{"[]", "one JSON object", 400},
 		{`{"operations":10} {}`, "unexpected data after", 400},
 		{`{"operations":10,"Operations":20}`, "duplicate key", 400},
+		{`{"operations":10,"operationſ":20}`, "duplicate key", 400},
 		{`{"ops":10}`, "unknown field", 400},
 		{`{"operations":"10"}`, "cannot unmarshal", 400},
 		{strings.Repeat(`{"a":`, 10_000), "not valid JSON", 400},

@@ -90,7 +90,7 @@ func FuzzRequest(f *testing.F) {
 func FuzzBody(f *testing.F) {
 	for _, body := range []string{
 		`{"cluster":"a","operations":10}`, `{"operations":1,"Operations":2}`, `{"wait":true,"\u0077ait":false}`, `{"cluster":"a"} {}`, `{"cluster":"\ud800"}`,
-		`null`, `[]`, ``, "\xef\xbb\xbf{}", strings.Repeat(`{"a":`, 5000), `{"operations":1e999}`, `{"ſ":1}`,
+		`null`, `[]`, ``, "\xef\xbb\xbf{}", strings.Repeat(`{"a":`, 5000), `{"operations":1e999}`, `{"ſ":1}`, `{"cluster":"a","cluſter":"b"}`,
 	} {
 		f.Add([]byte(body))
 	}

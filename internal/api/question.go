@@ -265,8 +265,9 @@ func strictJSON(body []byte, into any) error {
 		if err != nil {
 			return errors.New("the body is not valid JSON")
 		}
-		name, _ := key.(string)                       // a key is always a string
-		if name = strings.ToLower(name); seen[name] { // encoding/json ignores case
+		name, _ := key.(string) // a key is always a string
+		// encoding/json ignores case, and takes ſ for s, too.
+		if name = strings.ToLower(strings.ToUpper(name)); seen[name] {
 			return fmt.Errorf("duplicate key %q", cut(name))
 		}
 		seen[name] = true
