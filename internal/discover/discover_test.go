@@ -271,4 +271,7 @@ func TestDNS(t *testing.T) {
 	if s := New(config.Cluster{DNSSRV: "example.com"}); s.Kind() != DNS || s.String() != "_etcd-client-ssl._tcp.example.com, _etcd-client._tcp.example.com" {
 		t.Errorf("the source is %s, %s", s.Kind(), s)
 	}
+	if s := New(config.Cluster{DNSSRV: "example.com", DNSSRVName: "east"}); s.String() != "_etcd-client-ssl-east._tcp.example.com, _etcd-client-east._tcp.example.com" {
+		t.Errorf("the source with a name is %s", s)
+	}
 }

@@ -32,5 +32,5 @@ func (s *Source) String() string {
 	if s.Kind() == File {
 		return s.cluster.TargetsFile
 	}
-	return fmt.Sprintf("%s, %s", name(secureService, s.cluster.DNSSRV), name(plainService, s.cluster.DNSSRV))
+	return fmt.Sprintf("%s, %s", name(s.service(secureService), s.cluster.DNSSRV), name(s.service(plainService), s.cluster.DNSSRV))
 }
