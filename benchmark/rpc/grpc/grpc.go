@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -164,15 +164,9 @@ func (c *conn) call(call *rpc.Call) {
 			ctx = metadata.AppendToOutgoingContext(ctx, "token", token)
 		}
 	}
-	answer := message{call.Response}
-	err := c.conn.Invoke(ctx, call.Method.Path(), &message{call.Request}, &answer)
+	s := status.Convert(c.conn.Invoke(ctx, call.Method.Path(), &call.Request, &call.Response))
 	call.Ended, call.Unsent = time.Now(), false
-	call.Response = answer.bytes
-	call.Code, call.Message = codes.OK, ""
-	if err != nil {
-		s := status.Convert(err)
-		call.Code, call.Message = s.Code(), s.Message()
-	}
+	call.Code, call.Message = s.Code(), s.Message()
 	if call.Code == codes.Canceled && c.ctx.Err() != nil {
 		call.Code, call.Message = codes.Unavailable, net.ErrClosed.Error()
 	}
@@ -196,18 +190,13 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 
 // handOut adds the calls that have ended in the meantime.
 func (c *conn) handOut(done []*rpc.Call) []*rpc.Call {
-	for {
-		select {
-		case call := <-c.ended:
-			done = append(done, call)
-			continue
-		default:
-		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.waiting -= len(done)
-		return done
+	for len(c.ended) > 0 { // only Receive takes from it
+		done = append(done, <-c.ended)
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waiting -= len(done)
+	return done
 }
 
 // fate returns how many calls Receive still has to return, and why the
@@ -285,11 +274,8 @@ func (c *recordingCredentials) Clone() credentials.TransportCredentials {
 	return &recordingCredentials{c.TransportCredentials.Clone(), c.dialer}
 }
 
-// message is a message that is already encoded.
-type message struct{ bytes []byte }
-
-// bytesCodec passes encoded messages through. It copies them, because grpc-go
-// may use a request for longer than the call lasts.
+// bytesCodec passes encoded messages through, as *[]byte. It copies them, because
+// grpc-go may use a request for longer than the call lasts.
 type bytesCodec struct{}
 
 var _ encoding.CodecV2 = bytesCodec{}
@@ -297,32 +283,20 @@ var _ encoding.CodecV2 = bytesCodec{}
 func (bytesCodec) Name() string { return "proto" }
 
 func (bytesCodec) Marshal(v any) (mem.BufferSlice, error) {
-	m, ok := v.(*message)
+	m, ok := v.(*[]byte)
 	if !ok {
 		return nil, fmt.Errorf("encode %T: not a message", v)
 	}
-	return mem.BufferSlice{mem.Copy(m.bytes, mem.DefaultBufferPool())}, nil
+	return mem.BufferSlice{mem.Copy(*m, mem.DefaultBufferPool())}, nil
 }
 
 func (bytesCodec) Unmarshal(data mem.BufferSlice, v any) error {
-	m, ok := v.(*message)
+	m, ok := v.(*[]byte)
 	if !ok {
 		return fmt.Errorf("decode %T: not a message", v)
 	}
-	r := data.Reader()
-	defer func() { _ = r.Close() }()
-	m.bytes = m.bytes[:0]
-	for {
-		if len(m.bytes) == cap(m.bytes) {
-			m.bytes = append(m.bytes, 0)[:len(m.bytes)]
-		}
-		n, err := r.Read(m.bytes[len(m.bytes):cap(m.bytes)])
-		m.bytes = m.bytes[:len(m.bytes)+n]
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
-	}
+	size := data.Len()
+	*m = slices.Grow((*m)[:0], size)[:size]
+	data.CopyTo(*m)
+	return nil
 }
