@@ -52,15 +52,15 @@ const DefaultJob = "etcd-monitor-benchmark"
 // scheduled runs.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	return g.do(ctx, r.Cluster, r.Type, func(ctx context.Context, c *http.Client, p *push.Pusher) error {
-		result := pushed{Report: r, success: success, at: time.Now(), interval: g.Interval}
-		if success && result.interval <= 0 { // the push replaces all metrics of the group
-			result.interval = g.planned(ctx, c, r.Cluster, r.Type)
+		at, interval := time.Now(), g.Interval
+		if success && interval <= 0 { // the push replaces all metrics of the group
+			interval = g.planned(ctx, c, r.Cluster, r.Type)
 		}
-		result.register(p, outcomeMetrics)
+		register(p, outcomeMetrics(success, at, interval))
 		if !success {
 			return p.AddContext(ctx)
 		}
-		result.register(p, resultMetrics)
+		register(p, resultMetrics(r))
 		return p.PushContext(ctx)
 	})
 }
@@ -195,110 +195,86 @@ func (g Gateway) client() (*http.Client, error) {
 	return promconfig.NewClientFromConfig(c, "pushgateway")
 }
 
-// pushed is a run with the data to push.
-type pushed struct {
-	Report
-
-	success  bool
-	at       time.Time
-	interval time.Duration
-}
-
 // metric is one of the pushed metrics. All are gauges, because they describe
 // only the last run.
 type metric struct {
 	name, help string
 	label      string // "" for none
-	// values returns the values by label value. Missing measurements are left
-	// out.
-	values func(p pushed) map[string]float64
+	values     byLabel
 }
 
+// byLabel holds the values of a metric by the value of its label. Missing
+// measurements are left out.
+type byLabel map[string]float64
+
 // outcomeMetrics are pushed for every run.
-var outcomeMetrics = []metric{
-	{"etcd_monitor_benchmark_last_run_success", "Whether the last run was successful.", "", func(p pushed) map[string]float64 {
-		return single(toFloat(p.success))
-	}},
-	{"etcd_monitor_benchmark_last_run_timestamp_seconds", "When the last run ended.", "", func(p pushed) map[string]float64 {
-		return single(float64(p.at.UnixMilli()) / 1000)
-	}},
-	{"etcd_monitor_benchmark_expected_interval_seconds", "Planned interval between runs.", "", func(p pushed) map[string]float64 {
-		if p.interval <= 0 {
-			return nil
-		}
-		return single(p.interval.Seconds())
-	}},
+func outcomeMetrics(success bool, at time.Time, interval time.Duration) []metric {
+	var planned byLabel
+	if interval > 0 {
+		planned = single(interval.Seconds())
+	}
+	return []metric{
+		{"etcd_monitor_benchmark_last_run_success", "Whether the last run was successful.", "", single(toFloat(success))},
+		{"etcd_monitor_benchmark_last_run_timestamp_seconds", "When the last run ended.", "", single(float64(at.UnixMilli()) / 1000)},
+		{"etcd_monitor_benchmark_expected_interval_seconds", "Planned interval between runs.", "", planned},
+	}
 }
 
 // resultMetrics are pushed for successful runs.
-var resultMetrics = []metric{
-	{"etcd_monitor_benchmark_throughput_ops_per_second", "Successful operations per second.", "", func(p pushed) map[string]float64 {
-		return single(p.Throughput)
-	}},
-	{"etcd_monitor_benchmark_latency_p50_seconds", "Median latency.", "", latency(func(d Distribution) *float64 { return d.P50 })},
-	{"etcd_monitor_benchmark_latency_p95_seconds", "95th percentile of latency.", "", latency(func(d Distribution) *float64 { return d.P95 })},
-	{"etcd_monitor_benchmark_latency_p99_seconds", "99th percentile of latency.", "", latency(func(d Distribution) *float64 { return d.P99 })},
-	{"etcd_monitor_benchmark_latency_min_seconds", "Smallest latency.", "", latency(func(d Distribution) *float64 { return d.Min })},
-	{"etcd_monitor_benchmark_latency_max_seconds", "Largest latency.", "", latency(func(d Distribution) *float64 { return d.Max })},
-	{"etcd_monitor_benchmark_latency_operations", "Successful operations by latency range.", "bucket", func(p pushed) map[string]float64 {
-		counts := map[string]float64{}
-		for _, b := range p.Latency.Buckets {
-			counts[b.Name] = float64(b.Count)
+func resultMetrics(r Report) []metric {
+	o := r.Operations
+	operations := byLabel{"success": float64(o.Succeeded), "failure": float64(o.Failed), "never_sent": float64(o.NeverSent)}
+	buckets, failures, targets, met := byLabel{}, byLabel{}, byLabel{}, byLabel{}
+	for _, b := range r.Latency.Buckets {
+		buckets[b.Name] = float64(b.Count)
+	}
+	for _, e := range r.Errors {
+		failures[e.Code] += float64(e.Count)
+	}
+	for _, s := range r.SLOs {
+		if s.Asked {
+			targets[s.Name], met[s.Name] = s.Target, toFloat(s.Met)
 		}
-		return counts
-	}},
-	{"etcd_monitor_benchmark_operations", "Operations by result.", "result", func(p pushed) map[string]float64 {
-		o := p.Operations
-		return map[string]float64{"success": float64(o.Succeeded), "failure": float64(o.Failed), "never_sent": float64(o.NeverSent)}
-	}},
-	{"etcd_monitor_benchmark_errors", "Failed operations by gRPC code.", "code", func(p pushed) map[string]float64 {
-		counts := map[string]float64{}
-		for _, e := range p.Errors {
-			counts[e.Code] += float64(e.Count)
-		}
-		return counts
-	}},
-	{"etcd_monitor_benchmark_slo_target", "Targets of the run.", "slo", slos(func(s SLOResult) float64 { return s.Target })},
-	{"etcd_monitor_benchmark_slo_met", "Whether the run met the target.", "slo", slos(func(s SLOResult) float64 { return toFloat(s.Met) })},
+	}
+	return []metric{
+		{"etcd_monitor_benchmark_throughput_ops_per_second", "Successful operations per second.", "", single(r.Throughput)},
+		{"etcd_monitor_benchmark_latency_p50_seconds", "Median latency.", "", measured(r.Latency.P50)},
+		{"etcd_monitor_benchmark_latency_p95_seconds", "95th percentile of latency.", "", measured(r.Latency.P95)},
+		{"etcd_monitor_benchmark_latency_p99_seconds", "99th percentile of latency.", "", measured(r.Latency.P99)},
+		{"etcd_monitor_benchmark_latency_min_seconds", "Smallest latency.", "", measured(r.Latency.Min)},
+		{"etcd_monitor_benchmark_latency_max_seconds", "Largest latency.", "", measured(r.Latency.Max)},
+		{"etcd_monitor_benchmark_latency_operations", "Successful operations by latency range.", "bucket", buckets},
+		{"etcd_monitor_benchmark_operations", "Operations by result.", "result", operations},
+		{"etcd_monitor_benchmark_errors", "Failed operations by gRPC code.", "code", failures},
+		{"etcd_monitor_benchmark_slo_target", "Targets of the run.", "slo", targets},
+		{"etcd_monitor_benchmark_slo_met", "Whether the run met the target.", "slo", met},
+	}
 }
 
 // MetricNames returns the names of all pushed metrics.
 func MetricNames() []string {
 	var names []string
-	for _, m := range slices.Concat(outcomeMetrics, resultMetrics) {
+	for _, m := range slices.Concat(outcomeMetrics(false, time.Time{}, 0), resultMetrics(Report{})) {
 		names = append(names, m.name)
 	}
 	return names
 }
 
 // single returns the value of a metric without labels.
-func single(v float64) map[string]float64 { return map[string]float64{"": v} }
+func single(v float64) byLabel { return byLabel{"": v} }
 
-func latency(of func(Distribution) *float64) func(pushed) map[string]float64 {
-	return func(p pushed) map[string]float64 {
-		if v := of(p.Latency); v != nil {
-			return single(*v)
-		}
+// measured is single for a value that may be missing.
+func measured(v *float64) byLabel {
+	if v == nil {
 		return nil
 	}
-}
-
-func slos(of func(SLOResult) float64) func(pushed) map[string]float64 {
-	return func(p pushed) map[string]float64 {
-		values := map[string]float64{}
-		for _, s := range p.SLOs {
-			if s.Asked {
-				values[s.Name] = of(s)
-			}
-		}
-		return values
-	}
+	return single(*v)
 }
 
 // register adds metrics to a push.
-func (p pushed) register(to *push.Pusher, metrics []metric) {
+func register(to *push.Pusher, metrics []metric) {
 	for _, m := range metrics {
-		for value, v := range m.values(p) {
+		for value, v := range m.values {
 			o := prometheus.GaugeOpts{Name: m.name, Help: m.help}
 			if m.label != "" {
 				o.ConstLabels = prometheus.Labels{m.label: value}
