@@ -114,18 +114,15 @@ type builder struct {
 }
 
 func (b *builder) writes() *singleCall {
-	return &singleCall{kind: kind{name: "write"}, choose: b.choose, request: b.template(rpc.Put, 1, func(key func(int) []byte) proto.Message {
-		return &pb.PutRequest{Key: key(0), Value: b.value}
-	})}
+	request := b.template(rpc.Put, 1, &pb.PutRequest{Key: b.mark(0), Value: b.value})
+	return &singleCall{kind: kind{name: "write"}, choose: b.choose, request: request}
 }
 
 func (b *builder) reads() *singleCall {
 	return &singleCall{
 		kind: kind{name: "read", read: true}, choose: b.choose,
-		request: b.template(rpc.Range, 1, func(key func(int) []byte) proto.Message {
-			return &pb.RangeRequest{Key: key(0), Serializable: b.c.Serializable}
-		}),
-		check: func(answer []byte) string { return wantCount(answer, 1) },
+		request: b.template(rpc.Range, 1, &pb.RangeRequest{Key: b.mark(0), Serializable: b.c.Serializable}),
+		check:   func(answer []byte) string { return wantCount(answer, 1) },
 	}
 }
 
@@ -142,8 +139,8 @@ func (b *builder) ranges() *singleCall {
 	choose.space -= size - 1 // so that every range is full
 	return &singleCall{
 		kind: kind{name: "range", read: true}, choose: choose,
-		request: b.template(rpc.Range, 2, func(key func(int) []byte) proto.Message {
-			return &pb.RangeRequest{Key: key(0), RangeEnd: key(1), Serializable: b.c.Serializable, CountOnly: b.c.CountOnly}
+		request: b.template(rpc.Range, 2, &pb.RangeRequest{
+			Key: b.mark(0), RangeEnd: b.mark(1), Serializable: b.c.Serializable, CountOnly: b.c.CountOnly,
 		}),
 		patch: func(s *singleCall, o *op, m []byte) {
 			from := s.choose.key(o.index)
@@ -159,9 +156,7 @@ func (b *builder) deletes() *singleCall {
 	choose.kind = Sequential // each key once
 	return &singleCall{
 		kind: kind{name: "delete"}, choose: choose,
-		request: b.template(rpc.DeleteRange, 1, func(key func(int) []byte) proto.Message {
-			return &pb.DeleteRangeRequest{Key: key(0)}
-		}),
+		request: b.template(rpc.DeleteRange, 1, &pb.DeleteRangeRequest{Key: b.mark(0)}),
 		check: func(answer []byte) string {
 			if n := field(answer, deletedCount); n != 1 {
 				return fmt.Sprintf("deleted %d keys, want 1", n)
@@ -174,22 +169,20 @@ func (b *builder) deletes() *singleCall {
 // txns returns transactions that compare one key and write several.
 func (b *builder) txns() *singleCall {
 	n := b.c.TxnOps
+	// Every key has a version of at least 0, so the comparison is evaluated and
+	// always true.
+	txn := &pb.TxnRequest{Compare: []*pb.Compare{{
+		Key: b.mark(0), Target: pb.Compare_VERSION, Result: pb.Compare_GREATER,
+		TargetUnion: &pb.Compare_Version{Version: -1},
+	}}}
+	for i := range n {
+		txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{
+			RequestPut: &pb.PutRequest{Key: b.mark(1 + i), Value: b.value},
+		}})
+	}
 	return &singleCall{
 		kind: kind{name: "txn"}, choose: b.choose,
-		request: b.template(rpc.Txn, 1+n, func(key func(int) []byte) proto.Message {
-			// Every key has a version of at least 0, so the comparison is
-			// evaluated and always true.
-			t := &pb.TxnRequest{Compare: []*pb.Compare{{
-				Key: key(0), Target: pb.Compare_VERSION, Result: pb.Compare_GREATER,
-				TargetUnion: &pb.Compare_Version{Version: -1},
-			}}}
-			for i := range n {
-				t.Success = append(t.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{
-					RequestPut: &pb.PutRequest{Key: key(1 + i), Value: b.value},
-				}})
-			}
-			return t
-		}),
+		request: b.template(rpc.Txn, 1+n, txn),
 		patch: func(s *singleCall, o *op, m []byte) {
 			first := s.choose.key(o.index)
 			s.request.set(m, 0, first)
@@ -319,15 +312,15 @@ type template struct {
 	at     []int // position of each key's digits
 }
 
-// template encodes the message that build returns. build gets the keys of the
-// message from key, by index, and uses all of them.
-func (b *builder) template(method rpc.Method, keys int, build func(key func(i int) []byte) proto.Message) template {
-	// Numbers to find the keys in the encoded message. The values are random,
-	// so they practically never contain them.
-	mark := func(i int) []byte { return b.k.key(int64(900_000 + i)) }
-	t := template{method: method, digits: b.k.digits, bytes: encode(build(mark))}
+// mark returns a key that stands for key i of a template, to be found again in the
+// encoded message. The values are random, so they practically never contain it.
+func (b *builder) mark(i int) []byte { return b.k.key(int64(900_000 + i)) }
+
+// template encodes a request that contains the marks of that many keys.
+func (b *builder) template(method rpc.Method, keys int, request proto.Message) template {
+	t := template{method: method, digits: b.k.digits, bytes: encode(request)}
 	for i := range keys {
-		t.at = append(t.at, bytes.Index(t.bytes, mark(i))+len(b.k.prefix))
+		t.at = append(t.at, bytes.Index(t.bytes, b.mark(i))+len(b.k.prefix))
 	}
 	return t
 }
