@@ -42,12 +42,12 @@ func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
 	c.SLO.ReadThroughput, c.SLO.WriteThroughput = 0, 0
 	var steps []SearchStep
 	var best Report
-	try := func(rate float64) (bool, error) {
+	good, bad, rate := 0.0, 0.0, s.From // bad is 0 until a rate is too high
+	for bad == 0 && good < s.Most || good > 0 && bad > good*(1+precision) {
 		c.Rate = rate
 		r, err := Run(ctx, c)
 		if err != nil {
-			best.Search = steps
-			return false, fmt.Errorf("at %.0f operations per second: %w", rate, err)
+			return best, fmt.Errorf("at %.0f operations per second: %w", rate, err)
 		}
 		met := !r.Missed() && !r.TooManyErrors() && r.Schedule.Achieved >= keptShare*rate
 		steps = append(steps, SearchStep{rate, r.Throughput, r.Latency.P99, r.Operations.ErrorRate(), met})
@@ -55,17 +55,9 @@ func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
 			best = r
 		}
 		best.Search = steps
-		return met, nil
-	}
-	good, bad, rate := 0.0, 0.0, s.From // bad is 0 until a rate is too high
-	for bad == 0 && good < s.Most || good > 0 && bad > good*(1+precision) {
-		met, err := try(rate)
-		switch {
-		case err != nil:
-			return best, err
-		case met:
+		if met {
 			good = rate
-		default:
+		} else {
 			bad = rate
 		}
 		if rate = (good + bad) / 2; bad == 0 {
