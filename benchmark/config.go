@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -136,6 +137,8 @@ func (c Config) Validate() error {
 	oneOf := func(name, value string, words ...string) {
 		must(slices.Contains(words, value), "%s: %q is not one of %s", name, value, strings.Join(words, ", "))
 	}
+	fraction := func(name string, v float64) { must(v >= 0 && v <= 1, "%s: %g is not between 0 and 1", name, v) }
+	target := func(name string, v float64) { must(v >= 0 && v < math.Inf(1), "%s: %g is not a valid target", name, v) }
 	oneOf("type", c.Type, Types()...)
 	if c.Engine != "" {
 		oneOf("engine", c.Engine, Engines()...)
@@ -152,10 +155,10 @@ func (c Config) Validate() error {
 	must(c.Ops >= 0 && c.Duration >= 0, "ops and duration: must not be negative")
 	must(c.Rate >= 0 && c.Rate <= 1e7, "rate: %g is not between 0 and 10 000 000", c.Rate)
 	must(c.Warmup >= 0 && c.Ramp >= 0, "warmup and ramp: must not be negative")
-	must(c.ReadRatio >= 0 && c.ReadRatio <= 1, "read ratio: %g is not between 0 and 1", c.ReadRatio)
-	must(c.MaxErrorRate >= 0 && c.MaxErrorRate <= 1, "max error rate: %g is not between 0 and 1", c.MaxErrorRate)
+	fraction("read ratio", c.ReadRatio)
+	fraction("max error rate", c.MaxErrorRate)
 	must(c.Timeout >= time.Millisecond, "timeout: %v is less than 1ms", c.Timeout)
-	must(c.Fuse.QuotaShare >= 0 && c.Fuse.QuotaShare <= 1, "fuse quota share: %g is not between 0 and 1", c.Fuse.QuotaShare)
+	fraction("fuse quota share", c.Fuse.QuotaShare)
 	must(c.CleanupTimeout > 0, "cleanup timeout: must be positive")
 	must(c.KeySpace >= 0, "key space: must not be negative")
 	must(c.RangeSize > 0, "range size: must be positive")
@@ -166,7 +169,11 @@ func (c Config) Validate() error {
 	must(c.Type != Txns || int64(c.TxnOps) <= c.space(), "txn ops: %d is more than the %d keys", c.TxnOps, c.space())
 	must(!slices.ContainsFunc(c.Cluster.Endpoints, func(e string) bool { return config.Socket(e) != "" }),
 		"endpoints: benchmarks need TCP; use host:port instead of a Unix socket")
-	errs = append(errs, c.checkKeys(), c.SLO.validate())
+	errs = append(errs, c.checkKeys())
+	target("slo read throughput", c.SLO.ReadThroughput)
+	target("slo write throughput", c.SLO.WriteThroughput)
+	target("slo p99", c.SLO.P99Seconds)
+	fraction("slo error rate", c.SLO.ErrorRate)
 	return errors.Join(errs...)
 }
 

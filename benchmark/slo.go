@@ -1,9 +1,6 @@
 package benchmark
 
 import (
-	"errors"
-	"fmt"
-	"math"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -24,22 +21,6 @@ type SLO struct {
 // cluster on dedicated machines, not for a laptop.
 func SeedSLO() SLO {
 	return SLO{ReadThroughput: 40_000, WriteThroughput: 20_000, P99Seconds: 0.1}
-}
-
-func (s SLO) validate() error {
-	var errs []error
-	for _, t := range []struct {
-		name  string
-		value float64
-	}{{"slo read throughput", s.ReadThroughput}, {"slo write throughput", s.WriteThroughput}, {"slo p99", s.P99Seconds}} {
-		if t.value < 0 || math.IsNaN(t.value) || math.IsInf(t.value, 0) {
-			errs = append(errs, fmt.Errorf("%s: %g is not a valid target", t.name, t.value))
-		}
-	}
-	if s.ErrorRate < 0 || s.ErrorRate > 1 || math.IsNaN(s.ErrorRate) {
-		errs = append(errs, fmt.Errorf("slo error rate: %g is not between 0 and 1", s.ErrorRate))
-	}
-	return errors.Join(errs...)
 }
 
 // SLOResult is the result for one target.
