@@ -73,7 +73,7 @@ func (d *driver) connect(ctx context.Context) error {
 
 // open opens a worker's connection to the endpoint where it currently belongs.
 func (d *driver) open(ctx context.Context, w *worker) error {
-	endpoint, err := d.observer.endpointFor(d.c.EndpointMode, w.index)
+	endpoint, err := d.observer.endpointFor(w.index)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (d *driver) reconnectTimeout() time.Duration {
 // leader change.
 func (d *driver) followLeader() {
 	for _, w := range d.workers {
-		want, err := d.observer.endpointFor(d.c.EndpointMode, w.index)
+		want, err := d.observer.endpointFor(w.index)
 		if err != nil {
 			continue // there is no leader yet; the next observation may know one
 		}

@@ -56,7 +56,7 @@ const (
 // the keys with grpc-go too, which also shows whether failed calls are the
 // cluster's fault.
 func (d *driver) checkEngine(ctx context.Context, k keyspace) error {
-	endpoint, err := d.observer.endpointFor(d.c.EndpointMode, 0)
+	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
 		return err
 	}

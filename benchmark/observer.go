@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/observe"
 )
@@ -16,24 +15,16 @@ import (
 // observer monitors the cluster under test: who leads, where connections may
 // go, and whether the load may continue.
 type observer struct {
-	cluster config.Cluster
-	source  *observe.Observer
-	reader  *membermetrics.Reader
-	wake    chan struct{} // triggers an observation
-	room    *room
+	c      Config
+	source *observe.Observer
+	reader *membermetrics.Reader
+	wake   chan struct{} // triggers an observation
+	room   *room
 
-	mu       sync.Mutex // guards the fields below
-	members  []answeringMember
-	admitted []string // configured endpoints of the voting members at the start; connections are spread over them
+	mu       sync.Mutex       // guards the fields below
+	answers  []cluster.Answer // of the last observation
+	admitted []string         // configured endpoints of the voting members at the start; connections are spread over them
 	track    cluster.Track
-}
-
-// answeringMember is a member that responds, with its endpoint.
-type answeringMember struct {
-	endpoint   string
-	id         cluster.ID
-	configured bool // whether the endpoint is in the configuration
-	learner    bool
 }
 
 // observeInterval is the pause between two observations during a run. Each
@@ -49,7 +40,7 @@ func newObserver(c Config) (*observer, error) {
 		return nil, err
 	}
 	reader := membermetrics.New(membermetrics.Options{Cluster: c.Cluster.Name, Logger: c.Logger, DialTimeout: c.Cluster.DialTimeout})
-	return &observer{cluster: c.Cluster, source: source, reader: reader, wake: make(chan struct{}, 1), room: newRoom(c)}, nil
+	return &observer{c: c, source: source, reader: reader, wake: make(chan struct{}, 1), room: newRoom(c)}, nil
 }
 
 func (o *observer) close() {
@@ -60,7 +51,7 @@ func (o *observer) close() {
 // refreshQuotas starts reading the quotas that members report only in their
 // metrics. It does not wait for the result.
 func (o *observer) refreshQuotas(ctx context.Context) {
-	o.reader.FollowMembers(o.cluster, o.source)
+	o.reader.FollowMembers(o.c.Cluster, o.source)
 	o.reader.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.source.Members()))
 }
 
@@ -69,7 +60,7 @@ func (o *observer) refreshQuotas(ctx context.Context) {
 func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	o.reader.FollowMembers(o.cluster, o.source)
+	o.reader.FollowMembers(o.c.Cluster, o.source)
 	o.reader.Refresh(ctx, 0, make(chan struct{}, 8))
 	return o.reader.Digests()
 }
@@ -81,12 +72,7 @@ func (o *observer) observe(ctx context.Context) cluster.Verdict {
 	o.refreshQuotas(ctx)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.members = o.members[:0]
-	for _, a := range round.Answers {
-		if a.Status != nil {
-			o.members = append(o.members, answeringMember{a.Endpoint, a.Status.MemberID, a.Configured, a.Status.IsLearner})
-		}
-	}
+	o.answers = round.Answers
 	o.track, _ = o.track.Next(v)
 	return v
 }
@@ -117,10 +103,12 @@ func (o *observer) endpoints(mode string) []string {
 	leader := o.track.Leader().Leader
 	pick := func(configured bool) []string {
 		var endpoints []string
-		for _, m := range o.members {
-			wanted := mode == AllEndpoints || (m.id == leader) == (mode == LeaderOnly)
-			if m.configured == configured && !m.learner && wanted {
-				endpoints = append(endpoints, m.endpoint)
+		for _, a := range o.answers {
+			if a.Status == nil || a.Status.IsLearner || a.Configured != configured {
+				continue
+			}
+			if mode == AllEndpoints || (a.Status.MemberID == leader) == (mode == LeaderOnly) {
+				endpoints = append(endpoints, a.Endpoint)
 			}
 		}
 		slices.Sort(endpoints)
@@ -137,12 +125,12 @@ func (o *observer) endpoints(mode string) []string {
 }
 
 // endpointFor returns the endpoint where connection number index belongs.
-func (o *observer) endpointFor(mode string, index int) (string, error) {
-	endpoints := o.endpoints(mode)
+func (o *observer) endpointFor(index int) (string, error) {
+	endpoints := o.endpoints(o.c.EndpointMode)
 	if len(endpoints) > 0 {
 		return endpoints[index%len(endpoints)], nil
 	}
-	switch mode {
+	switch o.c.EndpointMode {
 	case LeaderOnly:
 		return "", errors.New("no leader is known")
 	case Followers:
@@ -165,20 +153,20 @@ func (o *observer) watch(ctx context.Context, d *driver) {
 		}
 		look := o.room.look()
 		v := o.observe(ctx)
-		quotas := o.reader.Quotas(v.Members, d.c.Cluster.QuotaBytes)
+		quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
 		o.room.update(look, v, quotas)
-		if err := d.c.Fuse.blown(v, quotas); err != nil {
+		if err := o.c.Fuse.blown(v, quotas); err != nil {
 			d.fail(fuseError{err})
 			return
 		}
 		if now := o.leaderChanges(); now != before {
 			before = now
-			if d.c.Fuse.LeaderChange {
+			if o.c.Fuse.LeaderChange {
 				d.fail(fuseError{errors.New("the leader changed")})
 				return
 			}
 		}
-		if d.c.EndpointMode != AllEndpoints {
+		if o.c.EndpointMode != AllEndpoints {
 			d.followLeader()
 		}
 	}

@@ -15,14 +15,14 @@ import (
 
 // preflight returns an error if the benchmark must not run on the cluster. If the
 // cluster is not ready, it keeps checking until the dial timeout has passed.
-func (o *observer) preflight(ctx context.Context, c Config) error {
-	deadline := time.Now().Add(c.Cluster.DialTimeout)
+func (o *observer) preflight(ctx context.Context) error {
+	deadline := time.Now().Add(o.c.Cluster.DialTimeout)
 	for {
 		look := o.room.look()
 		v := o.observe(ctx)
-		err := checkQuorum(v, c)
+		err := checkQuorum(v, o.c)
 		if err == nil {
-			err = o.checkFuse(ctx, look, v, c)
+			err = o.checkFuse(ctx, look, v)
 		}
 		if err == nil {
 			all := o.endpoints(AllEndpoints)
@@ -69,17 +69,17 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 }
 
 // checkFuse fails if the fuse would end the run immediately.
-func (o *observer) checkFuse(ctx context.Context, l look, v cluster.Verdict, c Config) error {
-	if c.Fuse.QuotaShare > 0 {
-		o.awaitQuotas(ctx, v, c)
+func (o *observer) checkFuse(ctx context.Context, l look, v cluster.Verdict) error {
+	if o.c.Fuse.QuotaShare > 0 {
+		o.awaitQuotas(ctx, v)
 	}
-	quotas := o.reader.Quotas(v.Members, c.Cluster.QuotaBytes)
-	if err := c.Fuse.blown(v, quotas); err != nil {
+	quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
+	if err := o.c.Fuse.blown(v, quotas); err != nil {
 		return fmt.Errorf("the fuse does not allow this run: %w", err)
 	}
 	o.room.update(l, v, quotas)
-	if labels := withoutQuota(v, quotas); c.Fuse.QuotaShare > 0 && len(labels) > 0 {
-		c.Logger.Warn("the quota of some members is unknown, so the fuse cannot protect them; set db_quota_bytes (--db-quota-bytes)",
+	if labels := withoutQuota(v, quotas); o.c.Fuse.QuotaShare > 0 && len(labels) > 0 {
+		o.c.Logger.Warn("the quota of some members is unknown, so the fuse cannot protect them; set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
 	return nil
@@ -89,12 +89,8 @@ func (o *observer) checkFuse(ctx context.Context, l look, v cluster.Verdict, c C
 // without a known quota are not checked for theirs.
 func (f Fuse) blown(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
 	for _, m := range v.Members {
-		if f.Alarm {
-			for alarm, on := range m.Alarms {
-				if on {
-					return fmt.Errorf("alarm %s on member %s", alarm, m.Label)
-				}
-			}
+		if alarms := m.Raised(); f.Alarm && len(alarms) > 0 {
+			return fmt.Errorf("alarm %s on member %s", alarms[0], m.Label)
 		}
 		quota := quotas[m.ID].Bytes
 		if f.QuotaShare <= 0 || quota <= 0 || m.Status == nil || !m.Status.DBSize.OK {
@@ -132,11 +128,11 @@ const quotaTimeout = 2 * time.Second
 
 // awaitQuotas waits for the quotas that members report only in their metrics.
 // The last observation has started to read them.
-func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict, c Config) {
+func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict) {
 	ctx, cancel := context.WithTimeout(ctx, quotaTimeout)
 	defer cancel()
 	unknown := func() bool { return len(withoutQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
-	if len(c.Cluster.MetricsURLs) > 0 && unknown() {
+	if len(o.c.Cluster.MetricsURLs) > 0 && unknown() {
 		o.metrics(ctx) // finds out which member each URL belongs to
 		o.refreshQuotas(ctx)
 	}

@@ -51,7 +51,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 		return Report{}, err
 	}
 	defer o.close()
-	if err := o.preflight(ctx, c); err != nil {
+	if err := o.preflight(ctx); err != nil {
 		return Report{}, err
 	}
 	r := &run{c: c, engine: e, note: c.EngineNote, observer: o, driver: newDriver(ctx, c, e, o)}

@@ -88,7 +88,7 @@ func newWatchers(d *driver, w *watchedWrites, k keyspace) (*watchers, error) {
 }
 
 func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
-	endpoint, err := ws.driver.observer.endpointFor(ws.driver.c.EndpointMode, i)
+	endpoint, err := ws.driver.observer.endpointFor(i)
 	if err != nil {
 		return err
 	}
