@@ -81,19 +81,14 @@ func clientEvidence(r Report, memberCPU float64) []string {
 	return nil
 }
 
-// sameHost reports whether all endpoints are on this host, judging by their
-// names.
-func sameHost(endpoints []string) bool {
-	for _, e := range endpoints {
-		u, err := url.Parse(e)
-		if err != nil {
-			return false
-		}
-		if h := u.Hostname(); h != "localhost" && h != "::1" && !strings.HasPrefix(h, "127.") {
-			return false
-		}
+// remote reports whether the endpoint is on another host, judging by its name.
+func (r *recorder) remote() bool {
+	u, err := url.Parse(r.endpoint)
+	if err != nil {
+		return true
 	}
-	return true
+	h := u.Hostname()
+	return h != "localhost" && h != "::1" && !strings.HasPrefix(h, "127.")
 }
 
 // newMemberReports compares the members' metrics from before and after the

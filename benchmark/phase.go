@@ -100,9 +100,9 @@ type outcome struct {
 	ended     int64
 	neverSent int64 // were due but not sent before the phase ended
 
-	undelivered int64 // to watchers
-	series      *series
-	recorders   []*recorder
+	undelivered    int64 // to watchers
+	points, tenths []Point
+	recorders      []*recorder
 }
 
 // succeeded returns the number of successful operations.
@@ -144,13 +144,14 @@ func (d *driver) drive(p *phase, limit time.Duration) (outcome, error) {
 	starting.Go(func() { d.startOperations(p, timer) })
 
 	err = d.await(p, limit)
-	o := outcome{began: p.base, took: time.Since(p.base), series: s}
+	o := outcome{began: p.base, took: time.Since(p.base)}
 	o.cpu, o.hostBusy = cpu.read()
 	p.stop()
 	starting.Wait()
 	close(stopped)
 	collecting.Wait()
 	o.begun, o.ended = p.begun(), p.ended.Load()
+	o.points, o.tenths = s.points, s.tenths
 	o.recorders = d.allRecorders()
 	return o, err
 }

@@ -362,10 +362,7 @@ func (r *run) report(o outcome) Report {
 	rep := Report{
 		Schema: Schema, Cluster: c.Cluster.Name, Type: c.Type, Engine: r.engine.Name(), Note: r.note,
 		Started: o.began.UTC(), Duration: o.took.Seconds(), Settings: c.settings(), MaxErrors: c.MaxErrorRate,
-		Errors: []ErrorReport{}, SLOs: []SLOResult{},
-	}
-	if o.series != nil {
-		rep.Series, rep.Tenths = o.series.points, o.series.tenths
+		Errors: []ErrorReport{}, SLOs: []SLOResult{}, Series: o.points, Tenths: o.tenths,
 	}
 	t := newTally(r.work.kinds(), o.recorders)
 	rep.Latency = t.total.distribution(true)

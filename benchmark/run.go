@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"math"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
@@ -20,14 +21,12 @@ import (
 // run is one run, from the first observation of the cluster to the removal of its
 // keys.
 type run struct {
-	c        Config
-	engine   rpc.Engine
-	note     string // about the engine, for the report
-	observer *observer
-	driver   *driver
-	keys     keyspace
-	seed     uint64
-	work     workload
+	*driver
+
+	note string // about the engine, for the report
+	keys keyspace
+	seed uint64
+	work workload
 
 	watchers *watchers // for the watch benchmark, otherwise nil
 }
@@ -54,22 +53,22 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	if err := o.preflight(ctx); err != nil {
 		return Report{}, err
 	}
-	r := &run{c: c, engine: e, note: c.EngineNote, observer: o, driver: newDriver(ctx, c, e, o)}
-	defer r.driver.close()
+	r := &run{driver: newDriver(ctx, c, e, o), note: c.EngineNote}
+	defer r.close()
 	id := runID()
 	r.keys, r.seed = newKeyspace(c, id), mix(uint64(time.Now().UnixNano()))
 	if check {
-		if err := r.driver.checkEngine(r.driver.ctx, r.keys); err != nil {
-			r.driver.engine = grpc.Engine{} // do not trust the other engine with the cleanup
-			return Report{}, errors.Join(err, r.driver.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10))
+		if err := r.checkEngine(r.ctx, r.keys); err != nil {
+			r.engine = grpc.Engine{} // do not trust the other engine with the cleanup
+			return Report{}, errors.Join(err, r.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10))
 		}
 		r.note = cmp.Or(c.EngineNote, "self-check: its results match those of grpc")
 	}
-	if err := r.driver.connect(r.driver.ctx); err != nil {
+	if err := r.connect(r.ctx); err != nil {
 		return Report{}, err
 	}
-	watching, stopWatching := context.WithCancel(r.driver.ctx)
-	r.driver.running.Go(func() { o.watch(watching, r.driver) })
+	watching, stopWatching := context.WithCancel(r.ctx)
+	r.running.Go(func() { o.watch(watching, r.driver) })
 	report, err := r.measure()
 	stopWatching()
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
@@ -78,7 +77,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	if err != nil {
 		limit /= 10 // someone is waiting, or the cluster has a problem
 	}
-	if left := r.driver.clean(context.WithoutCancel(ctx), r.keys, limit); left != nil {
+	if left := r.clean(context.WithoutCancel(ctx), r.keys, limit); left != nil {
 		report.Leftover = left.Error()
 		err = errors.Join(err, left)
 	}
@@ -116,12 +115,12 @@ func (r *run) measure() (Report, error) {
 	if err := r.warmUp(); err != nil {
 		return Report{}, err
 	}
-	before := r.observer.metrics(r.driver.ctx)
+	before := r.observer.metrics(r.ctx)
 	if r.c.Ready != nil {
 		r.c.Ready()
 	}
 	o, failure := r.load()
-	ctx := context.WithoutCancel(r.driver.ctx)
+	ctx := context.WithoutCancel(r.ctx)
 	after := r.observer.metrics(ctx)
 	v := r.observer.observe(ctx)
 	report := r.report(o)
@@ -140,12 +139,8 @@ func (r *run) serverReport(members []MemberReport, o outcome) ServerReport {
 		Members: members, LeaderChanges: r.observer.leaderChanges(),
 		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: o.hostBusy},
 	}
-	s.Reconnects, s.Moves = int(r.driver.losses.Load()), int(r.driver.moves.Load())
-	var endpoints []string
-	for _, rec := range o.recorders {
-		endpoints = append(endpoints, rec.endpoint)
-	}
-	s.Client.SameHost = len(endpoints) > 0 && sameHost(endpoints)
+	s.Reconnects, s.Moves = int(r.losses.Load()), int(r.moves.Load())
+	s.Client.SameHost = len(o.recorders) > 0 && !slices.ContainsFunc(o.recorders, (*recorder).remote)
 	if o.cpu > 0 && o.ended > 0 {
 		used := o.cpu.Seconds()
 		s.Client.CPUSeconds, s.Client.CPUPerOp = &used, new(used/float64(o.ended))
@@ -160,7 +155,7 @@ func (r *run) populate() error {
 	work := newWorkload(c, r.keys, r.seed)
 	p := newPhase(work, r.c.space())
 	r.c.progress(Progress{Phase: "populate", Total: r.c.space(), P99: math.NaN(), Left: -1})
-	o, err := r.driver.drive(p, 0)
+	o, err := r.drive(p, 0)
 	if err != nil {
 		return fmt.Errorf("populate: %w", err)
 	}
@@ -189,7 +184,7 @@ func (r *run) warmUp() error {
 		p.limit.Store(p.pacer.count(total))
 	}
 	r.c.progress(Progress{Phase: "warm up", P99: math.NaN(), Left: total.Seconds()})
-	if _, err := r.driver.drive(p, total); err != nil {
+	if _, err := r.drive(p, total); err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
 	return nil
@@ -210,10 +205,9 @@ func (r *run) load() (outcome, error) {
 	}
 	planned := p.limit.Load()
 	if w, ok := r.work.(*watchedWrites); ok {
-		w.measuring.Store(true)
 		w.base.Store(p)
 	}
-	o, err := r.driver.drive(p, r.c.Duration)
+	o, err := r.drive(p, r.c.Duration)
 	if r.watchers != nil && err == nil {
 		o.undelivered = r.watchers.drain(o.succeeded(), r.c.Timeout)
 	}

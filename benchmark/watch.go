@@ -24,10 +24,9 @@ import (
 // Watchers use it to look up when the write was due.
 type watchedWrites struct {
 	*singleCall
-	at        int // position of the number in the message
-	measuring atomic.Bool
-	base      atomic.Pointer[phase]
-	recent    [recentWrites]struct {
+	at     int                   // position of the number in the message
+	base   atomic.Pointer[phase] // the measurement; nil before it
+	recent [recentWrites]struct {
 		index, due atomic.Int64
 	}
 	received, overtaken atomic.Int64
@@ -55,7 +54,7 @@ func (w *watchedWrites) kinds() []kind {
 func (w *watchedWrites) begin(o *op) {
 	w.singleCall.begin(o)
 	number := uint64(o.index)
-	if w.measuring.Load() {
+	if w.base.Load() != nil {
 		r := &w.recent[o.index%recentWrites]
 		r.due.Store(o.due)
 		r.index.Store(o.index + 1) // 0 means none
