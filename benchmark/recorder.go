@@ -24,7 +24,7 @@ type histogram struct {
 	hist     *hdrhistogram.Histogram
 	sum      float64       // seconds
 	min, max time.Duration // exact; undefined if empty
-	buckets  [numBuckets]int64
+	buckets  [len(bounds)]int64
 }
 
 func newHistogram(digits int) *histogram {
@@ -39,7 +39,7 @@ func (h *histogram) add(d time.Duration) {
 	h.max = max(h.max, d)
 	h.sum += d.Seconds()
 	bucket := 0
-	for bucket < len(bounds) && d >= bounds[bucket].below {
+	for bucket < len(bounds)-1 && d >= bounds[bucket].below {
 		bucket++
 	}
 	h.buckets[bucket]++
@@ -63,7 +63,7 @@ func (h *histogram) merge(o *histogram) {
 
 func (h *histogram) reset() {
 	h.hist.Reset()
-	h.sum, h.min, h.max, h.buckets = 0, 0, 0, [numBuckets]int64{}
+	*h = histogram{hist: h.hist}
 }
 
 func (h *histogram) count() int64 { return h.hist.TotalCount() }

@@ -170,9 +170,8 @@ type Bucket struct {
 	Count int64  `json:"count"`
 }
 
-// bounds are the upper bounds of the buckets, except the last one, which has
-// none.
-var bounds = [numBuckets - 1]struct {
+// bounds are the buckets with their upper bounds. The last one has none.
+var bounds = [...]struct {
 	name  string
 	below time.Duration
 }{
@@ -182,28 +181,21 @@ var bounds = [numBuckets - 1]struct {
 	{"10-50ms", 50 * time.Millisecond},
 	{"50-100ms", 100 * time.Millisecond},
 	{"100-500ms", 500 * time.Millisecond},
+	{name: ">500ms"},
 }
-
-const (
-	numBuckets = 7
-	lastBucket = ">500ms"
-)
 
 // distribution sums up a histogram, optionally with its buckets.
 func (h *histogram) distribution(buckets bool) Distribution {
 	d := Distribution{Count: h.count()}
 	if d.Count > 0 {
-		least, most, mean := h.min.Seconds(), h.max.Seconds(), h.sum/float64(d.Count)
-		d.Min, d.Max, d.Mean = &least, &most, &mean
+		d.Min, d.Max, d.Mean = new(h.min.Seconds()), new(h.max.Seconds()), new(h.sum/float64(d.Count))
 	}
 	d.P50, d.P95, d.P99, d.P999 = h.quantile(0.5), h.quantile(0.95), h.quantile(0.99), h.quantile(0.999)
-	if !buckets {
-		return d
+	if buckets {
+		for i, b := range bounds {
+			d.Buckets = append(d.Buckets, Bucket{b.name, h.buckets[i]})
+		}
 	}
-	for i, b := range bounds {
-		d.Buckets = append(d.Buckets, Bucket{b.name, h.buckets[i]})
-	}
-	d.Buckets = append(d.Buckets, Bucket{lastBucket, h.buckets[len(bounds)]})
 	return d
 }
 
