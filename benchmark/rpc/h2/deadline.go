@@ -60,8 +60,7 @@ func (c *conn) expired() outcome {
 
 // health helps to detect a peer that has disappeared without closing the connection.
 type health struct {
-	heard uint64 // reads that returned data
-	seen  uint64 // heard at the last change
+	heard bool // a read has returned data since the last check
 	since time.Time
 	asked time.Time // when a ping was sent, zero if none is pending
 }
@@ -80,8 +79,8 @@ func (e Engine) withDefaults() Engine {
 func (c *conn) checkHealth(now time.Time) {
 	h := &c.health
 	switch {
-	case h.heard != h.seen, len(c.streams) == 0:
-		h.seen, h.since, h.asked = h.heard, now, time.Time{}
+	case h.heard, len(c.streams) == 0:
+		*h = health{since: now}
 	case !h.asked.IsZero():
 		if now.Sub(h.asked) >= c.pings.PingTimeout {
 			c.die(errSilent)

@@ -1,6 +1,7 @@
 package h2
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -60,14 +61,9 @@ func (e Engine) Dial(ctx context.Context, t rpc.Target) (rpc.Conn, error) {
 
 // secure does the TLS handshake.
 func (c *conn) secure(ctx context.Context, u *url.URL, config *tls.Config) error {
-	if config == nil {
-		config = &tls.Config{}
-	}
-	config = config.Clone()
+	config = cmp.Or(config, &tls.Config{}).Clone()
 	config.NextProtos = []string{http2.NextProtoTLS}
-	if config.ServerName == "" {
-		config.ServerName = u.Hostname()
-	}
+	config.ServerName = cmp.Or(config.ServerName, u.Hostname())
 	c.records = newRecords(c.sock)
 	conn := tls.Client(c.records, config)
 	if err := conn.HandshakeContext(ctx); err != nil {

@@ -56,7 +56,7 @@ func (c *conn) read() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n > 0 && c.err == nil {
-		c.health.heard++
+		c.health.heard = true
 		used, err := c.consume(c.buf[:c.fill], now)
 		c.fill = copy(c.buf, c.buf[used:c.fill])
 		if err != nil {

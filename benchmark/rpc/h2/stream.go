@@ -1,6 +1,7 @@
 package h2
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -41,23 +42,14 @@ type outcome struct {
 // start sends a call or queues it. The caller holds the lock.
 func (c *conn) start(call *rpc.Call, now time.Time) {
 	s := c.newStream(call, now)
-	if over := c.closing(); over != nil {
-		c.hand(s, outcome{codes.Unavailable, over.Error(), true}, now)
-		return
-	}
-	if len(c.queue) > 0 || !c.room() {
+	switch {
+	case c.err != nil || c.leaving != nil:
+		c.hand(s, outcome{codes.Unavailable, cmp.Or(c.err, c.leaving).Error(), true}, now)
+	case len(c.queue) > 0 || !c.room():
 		c.queue = append(c.queue, s)
-		return
+	default:
+		c.open(s)
 	}
-	c.open(s)
-}
-
-// closing returns why no more calls are accepted, nil if they are.
-func (c *conn) closing() error {
-	if c.err != nil {
-		return c.err
-	}
-	return c.leaving
 }
 
 // room reports whether another stream may be opened.

@@ -53,9 +53,8 @@ func (c *conn) sendMessage(s *stream) {
 		if s.sent < prefixLen {
 			var prefix [prefixLen]byte // no compression
 			binary.BigEndian.PutUint32(prefix[1:], uint32(len(request)))
-			k := copy(prefix[:], prefix[s.sent:])
-			k = min(k, n)
-			c.out = append(c.out, prefix[:k]...)
+			k := min(prefixLen-s.sent, n)
+			c.out = append(c.out, prefix[s.sent:s.sent+k]...)
 			s.sent += k
 			n -= k
 		}
