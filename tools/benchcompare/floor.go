@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -67,12 +66,12 @@ func runFloor(text string) error {
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		return err
 	}
-	f := &flood{left: atomic.Int64{}, done: make(chan error, connections)}
-	f.left.Store(int64(o.Ops))
+	var left atomic.Int64
+	left.Store(int64(o.Ops))
 	all := make([]*stream, connections)
 	for i := range all {
 		var err error
-		if all[i], err = f.dial(o, i); err != nil {
+		if all[i], err = dial(o, i, &left); err != nil {
 			return err
 		}
 	}
@@ -81,12 +80,12 @@ func runFloor(text string) error {
 		return err
 	}
 	began := time.Now()
-	var running sync.WaitGroup
+	done := make(chan error, len(all))
 	for _, s := range all {
-		running.Go(func() { f.done <- s.run() })
+		go func() { done <- s.run() }()
 	}
 	for range all {
-		if err := <-f.done; err != nil {
+		if err := <-done; err != nil {
 			return err
 		}
 	}
@@ -96,16 +95,9 @@ func runFloor(text string) error {
 	return err
 }
 
-// flood is what the connections share.
-type flood struct {
-	left atomic.Int64 // operations to start
-	done chan error
-}
-
 // stream is a connection with its requests.
 type stream struct {
-	*flood
-
+	left         *atomic.Int64 // operations to start, shared by all connections
 	conn         net.Conn
 	in, out      []byte
 	next         uint32 // stream ID
@@ -115,7 +107,7 @@ type stream struct {
 	flying       int
 }
 
-func (f *flood) dial(o order, index int) (*stream, error) {
+func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 	scheme, host, _ := strings.Cut(o.Endpoint, "://")
 	conn, err := (&net.Dialer{}).DialContext(context.Background(), "tcp", host)
 	if err != nil {
@@ -128,7 +120,7 @@ func (f *flood) dial(o order, index int) (*stream, error) {
 		}
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) //nolint:gosec // a member of this program
 	}
-	s := &stream{flood: f, conn: conn, in: make([]byte, 0, 64<<10), next: 1}
+	s := &stream{left: left, conn: conn, in: make([]byte, 0, 64<<10), next: 1}
 	var request proto.Message = &pb.RangeRequest{Key: []byte(readKey), Serializable: o.Load == "serializable read"}
 	method := "Range"
 	key := fmt.Appendf(nil, "floor/%02d/%023d", index, 0)

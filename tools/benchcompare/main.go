@@ -137,28 +137,24 @@ func write(out io.Writer, contenders []contender, results map[string][]measured)
 	for _, load := range loads {
 		base := results[load+"/"+contenders[0].name]
 		for _, program := range contenders {
-			r := results[load+"/"+program.name]
-			of := func(value func(m, base measured) float64) float64 {
-				return median(r, func(i int) float64 { return value(r[i], base[i]) })
+			median := func(of func(m, base measured) float64) float64 {
+				var values []float64
+				for round, m := range results[load+"/"+program.name] {
+					values = append(values, of(m, base[round]))
+				}
+				slices.Sort(values)
+				return values[len(values)/2]
 			}
 			fmt.Fprintf(w, "%s\t%s\t%.1f\t%.2f\t%.1f\t%.2f\t%.0f\t%.2f\n", load, program.name,
-				of(func(m, _ measured) float64 { return m.client }), of(func(m, base measured) float64 { return m.client / base.client }),
-				of(func(m, _ measured) float64 { return m.server }),
-				of(func(m, base measured) float64 { return (base.client + base.server) / (m.client + m.server) }),
-				of(func(m, _ measured) float64 { return m.rate }), of(func(m, base measured) float64 { return m.rate / base.rate }))
+				median(func(m, _ measured) float64 { return m.client }),
+				median(func(m, base measured) float64 { return m.client / base.client }),
+				median(func(m, _ measured) float64 { return m.server }),
+				median(func(m, base measured) float64 { return (base.client + base.server) / (m.client + m.server) }),
+				median(func(m, _ measured) float64 { return m.rate }),
+				median(func(m, base measured) float64 { return m.rate / base.rate }))
 		}
 	}
 	return w.Flush()
-}
-
-// median returns the median of a value of each run.
-func median(runs []measured, of func(i int) float64) float64 {
-	values := make([]float64, len(runs))
-	for i := range runs {
-		values[i] = of(i)
-	}
-	slices.Sort(values)
-	return values[len(values)/2]
 }
 
 func loadAverage() string {
