@@ -2,8 +2,6 @@ package collector
 
 import (
 	"bytes"
-	"fmt"
-	"io"
 	"math"
 	"strconv"
 	"strings"
@@ -12,111 +10,45 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// newEncoder returns an encoder for the format. For the two text formats that
-// Prometheus reads, it is our own, which writes the same bytes as expfmt in
-// half the time: a thousand members have 160 000 lines, and most lines of a
-// histogram differ in only two numbers.
-func newEncoder(w io.Writer, format expfmt.Format) expfmt.Encoder {
-	switch {
-	case format.FormatType() == expfmt.TypeTextPlain:
-		return &encoder{w: w}
-	case format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2"):
-		return &encoder{w: w, open: true}
-	}
-	return expfmt.NewEncoder(w, format)
+// textFormat reports whether a format is one of the two text formats that
+// Prometheus reads, and whether it is OpenMetrics.
+func textFormat(format expfmt.Format) (text, open bool) {
+	open = format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2")
+	return open || format.FormatType() == expfmt.TypeTextPlain, open
 }
-
-// encoder writes the families that an Exporter gathers: gauges, counters,
-// summaries and histograms whose names need no quotes, without timestamps and
-// exemplars.
-type encoder struct {
-	w      io.Writer
-	open   bool // OpenMetrics
-	packed bool // see unpack
-	buf    []byte
-	labels []byte // labels of the current series, with the opening brace only
-}
-
-// chunk is the size of one write, in bytes.
-const chunk = 32 << 10
 
 var (
 	helpEscaper  = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
 	valueEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 )
 
-// Encode implements expfmt.Encoder.
-func (e *encoder) Encode(f *dto.MetricFamily) error {
-	e.buf = e.buf[:0]
-	e.head(f)
-	for _, m := range f.Metric {
-		if err := e.series(f.GetName(), m); err != nil {
-			return err
-		}
-		if len(e.buf) >= chunk {
-			if err := e.flush(); err != nil {
-				return err
-			}
-		}
-	}
-	return e.flush()
-}
-
-// head writes the lines before the series of a family.
-func (e *encoder) head(f *dto.MetricFamily) {
-	name, kind := f.GetName(), strings.ToLower(f.GetType().String())
-	about, help := name, helpEscaper
-	if e.open {
+// head returns the lines before the series of a family.
+func (f *family) head(open bool) []byte {
+	name, kind, help := f.name, strings.ToLower(f.kind.String()), helpEscaper
+	if open {
 		help = valueEscaper
-		if f.GetType() == dto.MetricType_COUNTER {
+		if f.kind == dto.MetricType_COUNTER {
 			var total bool
-			if about, total = strings.CutSuffix(name, "_total"); !total {
+			if name, total = strings.CutSuffix(name, "_total"); !total {
 				kind = "unknown"
 			}
 		}
 	}
-	e.buf = append(e.buf, "# HELP "...)
-	e.buf = append(e.buf, about+" "+help.Replace(f.GetHelp())+"\n# TYPE "+about+" "+kind+"\n"...)
-	if f.Unit != nil && e.open {
-		e.buf = append(e.buf, "# UNIT "+about+" "+valueEscaper.Replace(f.GetUnit())+"\n"...)
-	}
+	return []byte("# HELP " + name + " " + help.Replace(f.help) + "\n# TYPE " + name + " " + kind + "\n")
 }
 
-// series writes one series of the family with that name.
-func (e *encoder) series(name string, m *dto.Metric) error {
-	e.setLabels(m.Label)
-	if e.packed {
-		e.buf = append(append(append(e.buf, labelsFollow), e.labels...), '\n')
-	}
-	switch {
-	case m.Gauge != nil:
-		e.sample(name, "", m.Gauge.GetValue())
-	case m.Counter != nil:
-		e.sample(name, "", m.Counter.GetValue())
-	case m.Summary != nil:
-		for _, q := range m.Summary.Quantile {
-			e.line(name, "", "quantile", q.GetQuantile())
-			e.float(q.GetValue())
-			e.buf = append(e.buf, '\n')
-		}
-		e.sample(name, "_sum", m.Summary.GetSampleSum())
-		e.count(name, m.Summary.GetSampleCount())
-	case m.Histogram != nil:
-		for _, b := range m.Histogram.Bucket {
-			e.bucket(name, b.GetUpperBound(), b.GetCumulativeCount())
-		}
-		e.bucket(name, math.Inf(1), m.Histogram.GetSampleCount())
-		e.sample(name, "_sum", m.Histogram.GetSampleSum())
-		e.count(name, m.Histogram.GetSampleCount())
-	default:
-		return fmt.Errorf("metric %s: no value of a known type", name)
-	}
-	return nil
+// encoder writes the series of a sink as packed text. Unpacked, those are the
+// same bytes as expfmt writes, in half the time: a thousand members have 160 000
+// lines, and most lines of a histogram differ in only two numbers. The series
+// have at least one label, names that need no quotes, and neither timestamps nor
+// exemplars.
+type encoder struct {
+	open bool // OpenMetrics
+	buf  []byte
 }
 
-// Marks in packed text. None of these bytes occurs in UTF-8.
+// Marks in packed text. Neither of these bytes occurs in UTF-8.
 const (
-	nameHere     = 0xFF // the name of the family
 	labelsHere   = 0xFE // the labels of the current series
 	labelsFollow = 0xFD // this line holds the labels of the next series
 )
@@ -127,88 +59,85 @@ const (
 func unpack(dst, packed []byte, name string) []byte {
 	var labels []byte
 	for line := range bytes.Lines(packed) {
-		switch line[0] {
-		case labelsFollow:
+		if line[0] == labelsFollow {
 			labels = line[1 : len(line)-1]
-		case nameHere:
-			suffix, rest, _ := bytes.Cut(line[1:], []byte{labelsHere})
-			dst = append(append(append(append(dst, name...), suffix...), labels...), rest...)
-		default:
-			dst = append(dst, line...)
+			continue
 		}
+		suffix, rest, _ := bytes.Cut(line, []byte{labelsHere})
+		dst = append(append(append(append(dst, name...), suffix...), labels...), rest...)
 	}
 	return dst
 }
 
-// Close implements expfmt.Closer. It writes the end marker of OpenMetrics.
-func (e *encoder) Close() error {
-	if !e.open {
-		return nil
+func (e *encoder) series(m *dto.Metric) {
+	e.labels(m.Label)
+	switch {
+	case m.Gauge != nil:
+		e.sample("", m.Gauge.GetValue())
+	case m.Counter != nil:
+		e.sample("", m.Counter.GetValue())
+	case m.Summary != nil:
+		for _, q := range m.Summary.Quantile {
+			e.lineWith("", "quantile", q.GetQuantile())
+			e.float(q.GetValue())
+			e.buf = append(e.buf, '\n')
+		}
+		e.sample("_sum", m.Summary.GetSampleSum())
+		e.count(m.Summary.GetSampleCount())
+	case m.Histogram != nil:
+		for _, b := range m.Histogram.Bucket {
+			e.bucket(b.GetUpperBound(), b.GetCumulativeCount())
+		}
+		e.bucket(math.Inf(1), m.Histogram.GetSampleCount())
+		e.sample("_sum", m.Histogram.GetSampleSum())
+		e.count(m.Histogram.GetSampleCount())
 	}
-	_, err := expfmt.FinalizeOpenMetrics(e.w)
-	return err
 }
 
-func (e *encoder) flush() error {
-	_, err := e.w.Write(e.buf)
-	e.buf = e.buf[:0]
-	return err
-}
-
-func (e *encoder) setLabels(pairs []*dto.LabelPair) {
-	e.labels = e.labels[:0]
+// labels writes the line with the labels of a series, with the opening brace only.
+func (e *encoder) labels(pairs []*dto.LabelPair) {
+	e.buf = append(e.buf, labelsFollow)
 	before := byte('{')
 	for _, l := range pairs {
-		e.labels = append(append(e.labels, before), l.GetName()...)
-		e.labels = append(e.labels, `="`...)
+		e.buf = append(append(e.buf, before), l.GetName()...)
+		e.buf = append(e.buf, `="`...)
 		if v := l.GetValue(); strings.ContainsAny(v, "\\\n\"") {
-			e.labels = append(e.labels, valueEscaper.Replace(v)...)
+			e.buf = append(e.buf, valueEscaper.Replace(v)...)
 		} else {
-			e.labels = append(e.labels, v...)
+			e.buf = append(e.buf, v...)
 		}
-		e.labels = append(e.labels, '"')
+		e.buf = append(e.buf, '"')
 		before = ','
 	}
+	e.buf = append(e.buf, '\n')
 }
 
-// line writes a line up to its value. extra is an additional label, "" for
-// none.
-func (e *encoder) line(name, suffix, extra string, value float64) {
-	if e.packed {
-		e.buf = append(append(append(e.buf, nameHere), suffix...), labelsHere)
-	} else {
-		e.buf = append(append(append(e.buf, name...), suffix...), e.labels...)
-	}
-	switch {
-	case extra != "" && len(e.labels) > 0:
-		e.buf = append(e.buf, ',')
-	case extra != "":
-		e.buf = append(e.buf, '{')
-	}
-	if extra != "" {
-		e.buf = append(append(e.buf, extra...), `="`...)
-		e.float(value)
-		e.buf = append(e.buf, '"')
-	}
-	if extra != "" || len(e.labels) > 0 {
-		e.buf = append(e.buf, '}')
-	}
-	e.buf = append(e.buf, ' ')
+// line writes a line up to its value. suffix follows the name of the family.
+func (e *encoder) line(suffix string) {
+	e.buf = append(append(e.buf, suffix...), labelsHere, '}', ' ')
 }
 
-func (e *encoder) sample(name, suffix string, v float64) {
-	e.line(name, suffix, "", 0)
+// lineWith is line with an additional label.
+func (e *encoder) lineWith(suffix, label string, value float64) {
+	e.buf = append(append(e.buf, suffix...), labelsHere, ',')
+	e.buf = append(append(e.buf, label...), `="`...)
+	e.float(value)
+	e.buf = append(e.buf, `"} `...)
+}
+
+func (e *encoder) sample(suffix string, v float64) {
+	e.line(suffix)
 	e.float(v)
 	e.buf = append(e.buf, '\n')
 }
 
-func (e *encoder) bucket(name string, upper float64, n uint64) {
-	e.line(name, "_bucket", "le", upper)
+func (e *encoder) bucket(upper float64, n uint64) {
+	e.lineWith("_bucket", "le", upper)
 	e.whole(n)
 }
 
-func (e *encoder) count(name string, n uint64) {
-	e.line(name, "_count", "", 0)
+func (e *encoder) count(n uint64) {
+	e.line("_count")
 	e.whole(n)
 }
 

@@ -3,6 +3,7 @@ package collector
 import (
 	"bytes"
 	"io"
+	"log/slog"
 	"math"
 	"testing"
 
@@ -26,7 +27,7 @@ func TestEncoder(t *testing.T) {
 	for _, format := range []expfmt.Format{expfmt.FmtText, expfmt.FmtOpenMetrics_0_0_1, expfmt.FmtOpenMetrics_1_0_0, expfmt.FmtOpenMetrics_2_0_0, expfmt.FmtProtoDelim} {
 		compare := func(name string, families []*dto.MetricFamily) {
 			var got, want bytes.Buffer
-			encode(t, newEncoder(&got, format), families)
+			expositionOf(t, format, families).copyTo(&got)
 			encode(t, expfmt.NewEncoder(&want, format), families)
 			if want.Len() == 0 {
 				t.Errorf("%s as %s is empty", name, format)
@@ -47,6 +48,28 @@ func TestEncoder(t *testing.T) {
 			compare(sc.name, families)
 		}
 	}
+}
+
+// expositionOf encodes families as a scrape does: for the text formats, those of
+// clusters with our encoder.
+func expositionOf(t testing.TB, format expfmt.Format, families []*dto.MetricFamily) *exposition {
+	t.Helper()
+	log := slog.New(slog.NewTextHandler(t.Output(), nil))
+	x := new(Exporter).expose(nil, false, format, log) // has only the end
+	text, open := textFormat(format)
+	for i, mf := range families {
+		if !text || (parsed{Metric: mf.Metric[0]}).label("cluster") == "" {
+			x.families = append(x.families, encoded(families[i:i+1], format, log)...)
+			continue
+		}
+		e := &encoder{open: open}
+		for _, m := range mf.Metric {
+			e.series(m)
+		}
+		f := family{name: mf.GetName(), help: mf.GetHelp(), kind: mf.GetType()}
+		x.families = append(x.families, written{f.name, f.head(open), [][]byte{e.buf}})
+	}
+	return x
 }
 
 func encode(t testing.TB, e expfmt.Encoder, families []*dto.MetricFamily) {

@@ -26,11 +26,11 @@ type exposition struct {
 	texts map[string][]byte // by compression
 }
 
-// written is an encoded family, with one part per cluster.
+// written is an encoded family.
 type written struct {
 	name   string
-	packed bool
-	text   [][]byte
+	plain  []byte   // all of it, or the lines before packed
+	packed [][]byte // its series, with one part per cluster; see unpack
 }
 
 // expose encodes the views, and the metrics about the exporter itself if own is
@@ -47,17 +47,16 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 		})
 	}
 	x := &exposition{}
-	var end bytes.Buffer
-	enc := newEncoder(&end, format)
-	if text, ok := enc.(*encoder); ok {
-		x.families = e.write(views, text.open, log)
+	if text, open := textFormat(format); text {
+		x.families = e.write(views, open)
 	} else {
 		x.families = encoded(e.clusters(views), format, log)
 	}
 	wg.Wait()
 	x.families = append(x.families, encoded(self, format, log)...)
 	slices.SortFunc(x.families, func(a, b written) int { return cmp.Compare(a.name, b.name) })
-	if c, ok := enc.(expfmt.Closer); ok {
+	var end bytes.Buffer
+	if c, ok := expfmt.NewEncoder(&end, format).(expfmt.Closer); ok {
 		if err := c.Close(); err != nil {
 			log.Error("exposition cannot be encoded", "err", err)
 		}
@@ -69,7 +68,7 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 // encoded encodes whole families. If one fails, the others are not affected.
 func encoded(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logger) []written {
 	var buf bytes.Buffer
-	enc := newEncoder(&buf, format)
+	enc := expfmt.NewEncoder(&buf, format)
 	out := make([]written, 0, len(families))
 	ends := make([]int, 0, len(families)) // the buffer may still move
 	for _, f := range families {
@@ -80,7 +79,7 @@ func encoded(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logge
 	}
 	start := 0
 	for i, end := range ends {
-		out[i].text = [][]byte{buf.Bytes()[start:end]}
+		out[i].plain = buf.Bytes()[start:end]
 		start = end
 	}
 	return out
@@ -89,7 +88,7 @@ func encoded(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logge
 // write returns the same text as encoded(e.clusters(views)), but processes one
 // cluster at a time on each core. For a thousand members, all series together would
 // need three times the memory of their text; those of one cluster need hardly any.
-func (e *Exporter) write(views []fleet.View, open bool, log *slog.Logger) []written {
+func (e *Exporter) write(views []fleet.View, open bool) []written {
 	ordered := make([]*fleet.View, len(views))
 	for i := range views {
 		ordered[i] = &views[i]
@@ -102,23 +101,18 @@ func (e *Exporter) write(views []fleet.View, open bool, log *slog.Logger) []writ
 	texts := make([]map[*family][][]byte, len(shares))
 	var wg sync.WaitGroup
 	for i, share := range shares {
-		wg.Go(func() { texts[i] = e.writeShare(share, info, open, log) })
+		wg.Go(func() { texts[i] = e.writeShare(share, info, open) })
 	}
 	wg.Wait()
-	whole := map[*family]*written{}
+	whole := map[*family][][]byte{}
 	for _, share := range texts {
 		for f, text := range share {
-			if whole[f] == nil {
-				head := &encoder{open: open}
-				head.head(&dto.MetricFamily{Name: &f.name, Help: &f.help, Type: &f.kind})
-				whole[f] = &written{name: f.name, packed: true, text: [][]byte{head.buf}}
-			}
-			whole[f].text = append(whole[f].text, text...)
+			whole[f] = append(whole[f], text...)
 		}
 	}
 	out := make([]written, 0, len(whole))
-	for _, t := range whole {
-		out = append(out, *t)
+	for f, text := range whole {
+		out = append(out, written{f.name, f.head(open), text})
 	}
 	return out
 }
@@ -128,8 +122,8 @@ const leastShare = 10
 
 // writeShare returns the series of some clusters as packed text, without the lines
 // before them.
-func (e *Exporter) writeShare(views []*fleet.View, info *family, open bool, log *slog.Logger) map[*family][][]byte {
-	s, enc := newSink(), &encoder{open: open, packed: true}
+func (e *Exporter) writeShare(views []*fleet.View, info *family, open bool) map[*family][][]byte {
+	s, enc := newSink(), &encoder{open: open}
 	s.info = info
 	texts := map[*family][][]byte{}
 	for _, v := range views {
@@ -143,9 +137,7 @@ func (e *Exporter) writeShare(views []*fleet.View, info *family, open bool, log 
 			order(mf)
 			start := len(enc.buf)
 			for _, m := range mf.Metric {
-				if err := enc.series(f.name, m); err != nil {
-					log.Error("metric cannot be encoded", "metric", f.name, "err", err)
-				}
+				enc.series(m)
 			}
 			texts[f] = append(texts[f], enc.buf[start:])
 		}
@@ -202,12 +194,10 @@ func (x *exposition) text(coding string, compress func(io.Writer) io.WriteCloser
 func (x *exposition) copyTo(w io.Writer) {
 	var buf []byte
 	for _, f := range x.families {
-		for _, t := range f.text {
-			if f.packed {
-				buf = unpack(buf[:0], t, f.name)
-				t = buf
-			}
-			_, _ = w.Write(t)
+		_, _ = w.Write(f.plain)
+		for _, part := range f.packed {
+			buf = unpack(buf[:0], part, f.name)
+			_, _ = w.Write(buf)
 		}
 	}
 	_, _ = w.Write(x.end)
