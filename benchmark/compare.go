@@ -48,7 +48,7 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 		of        func(Point) *float64
 		lessWorse bool
 	}{
-		{"throughput", func(p Point) *float64 { v := perSecond(p.Ops, p.Seconds); return &v }, true},
+		{"throughput", func(p Point) *float64 { return new(perSecond(p.Ops, p.Seconds)) }, true},
 		{"p50", func(p Point) *float64 { return p.P50 }, false},
 		{"p99", func(p Point) *float64 { return p.P99 }, false},
 	} {

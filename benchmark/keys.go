@@ -4,6 +4,7 @@ import (
 	"math"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // chooser maps the number of an operation to the number of its key. It is a
@@ -112,11 +113,7 @@ func (k keyspace) key(n int64) []byte {
 }
 
 // end returns the end of the range of all keys.
-func (k keyspace) end() []byte {
-	b := []byte(k.prefix)
-	b[len(b)-1]++
-	return b
-}
+func (k keyspace) end() []byte { return []byte(clientv3.GetPrefixRangeEnd(k.prefix)) }
 
 // all returns a request that reads all keys.
 func (k keyspace) all() *pb.RangeRequest {

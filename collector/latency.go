@@ -68,10 +68,9 @@ func (h *latencyHistogram) observe(seconds float64) {
 
 // write returns the histogram in its exposed form. It shares no mutable state.
 func (h *latencyHistogram) write(s *sink) *dto.Histogram {
-	count, sum, zero, schema := h.count, h.sum, uint64(0), int32(nativeSchema)
 	d := &dto.Histogram{
-		SampleCount: &count, SampleSum: &sum, CreatedTimestamp: h.created,
-		Schema: &schema, ZeroThreshold: &zeroThreshold, ZeroCount: &zero,
+		SampleCount: new(h.count), SampleSum: new(h.sum), CreatedTimestamp: h.created,
+		Schema: new(int32(nativeSchema)), ZeroThreshold: &zeroThreshold, ZeroCount: new(uint64(0)),
 		Bucket: s.buckets(len(h.classic)),
 	}
 	below := s.counts.take(len(h.classic))
@@ -98,8 +97,7 @@ func spans(first int, counts []uint64) ([]*dto.BucketSpan, []int64) {
 			continue
 		}
 		if len(runs) == 0 || gap > maxGap {
-			offset, length := int32(gap), uint32(0)
-			runs = append(runs, &dto.BucketSpan{Offset: &offset, Length: &length})
+			runs = append(runs, &dto.BucketSpan{Offset: new(int32(gap)), Length: new(uint32(0))})
 			gap = 0
 		}
 		run := runs[len(runs)-1]

@@ -79,8 +79,7 @@ func (s *sink) add(f *family, value float64, labels ...string) {
 
 // summary adds a summary.
 func (s *sink) summary(f *family, count int, sum float64, quantiles map[float64]float64, labels ...string) {
-	n := uint64(count)
-	d := &dto.Summary{SampleCount: &n, SampleSum: &sum}
+	d := &dto.Summary{SampleCount: new(uint64(count)), SampleSum: &sum}
 	for q, v := range quantiles {
 		d.Quantile = append(d.Quantile, &dto.Quantile{Quantile: &q, Value: &v})
 	}
