@@ -81,7 +81,6 @@ func (d *driver) cleanOnce(ctx context.Context, k keyspace, first int) error {
 	}
 }
 
-// revokeLeases revokes the remaining leases.
 func (w *worker) revokeLeases(c *caller) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

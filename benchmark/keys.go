@@ -105,7 +105,6 @@ func newKeyspace(c Config, runID string) keyspace {
 	return keyspace{p, c.KeySize - len(p)}
 }
 
-// key returns key number n.
 func (k keyspace) key(n int64) []byte {
 	b := append([]byte(k.prefix), make([]byte, k.digits)...)
 	putDigits(b[len(k.prefix):], n)

@@ -65,7 +65,6 @@ func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	return o.reader.Digests()
 }
 
-// observe observes the cluster once.
 func (o *observer) observe(ctx context.Context) cluster.Verdict {
 	round := o.source.Observe(ctx)
 	v := round.Verdict
@@ -85,7 +84,6 @@ func (o *observer) observeSoon() {
 	}
 }
 
-// leaderChanges returns the number of observed leader changes.
 func (o *observer) leaderChanges() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -77,7 +77,6 @@ func (s *sink) add(f *family, value float64, labels ...string) {
 	s.put(f, &n.metric, labels)
 }
 
-// summary adds a summary.
 func (s *sink) summary(f *family, count int, sum float64, quantiles map[float64]float64, labels ...string) {
 	d := &dto.Summary{SampleCount: new(uint64(count)), SampleSum: &sum}
 	for q, v := range quantiles {

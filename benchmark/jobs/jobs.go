@@ -226,7 +226,6 @@ func (b *Runner) forget() {
 	}
 }
 
-// logEnd logs how a run ended.
 func logEnd(cfg benchmark.Config, r benchmark.Report, err error) {
 	if err != nil {
 		cfg.Logger.Warn("benchmark failed", "type", cfg.Type, "err", err)
@@ -301,7 +300,6 @@ func (b *Runner) Refill(runs []Run) {
 	b.runs = append(all, b.runs...)
 }
 
-// state returns the current state of a run.
 func (b *Runner) state(r *job) Run {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -148,7 +148,6 @@ func parseFrameHeader(p []byte) http2.FrameHeader {
 	}
 }
 
-// frame handles one frame.
 func (c *conn) frame(h http2.FrameHeader, p []byte, now time.Time) error {
 	if d := &c.decoder; d.stream != 0 && (h.Type != http2.FrameContinuation || h.StreamID != d.stream) {
 		return fault(errProtocol, "%s frame on stream %d inside the headers of stream %d", h.Type, h.StreamID, d.stream)

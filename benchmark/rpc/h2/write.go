@@ -9,7 +9,6 @@ import (
 // maxBacklog is how many unsent bytes are buffered before further calls are queued.
 const maxBacklog = 1 << 20
 
-// appendFrameHeader appends the header of a frame.
 func appendFrameHeader(b []byte, length int, t http2.FrameType, flags http2.Flags, id uint32) []byte {
 	b = append(b, byte(length>>16), byte(length>>8), byte(length), byte(t), byte(flags))
 	return binary.BigEndian.AppendUint32(b, id)
