@@ -92,7 +92,9 @@ func (p *port) take(c *conn) {
 func (p *port) sort(c *conn) {
 	config := p.tls.Load()
 	if config != nil {
+		p.mu.Lock() // dropAll reads it
 		c.Conn = tls.Server(c.Conn, config)
+		p.mu.Unlock()
 	}
 	first := make([]byte, len(http.MethodGet))
 	if _, err := io.ReadFull(c.Conn, first); err != nil {
