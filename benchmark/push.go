@@ -95,7 +95,7 @@ func (g Gateway) do(ctx context.Context, cluster, kind string, exchange func(con
 	// The list of groups may be long, other responses are not.
 	list := webclient.New(client.Transport, timeout, maxGroups)
 	client = webclient.New(client.Transport, timeout, maxReply)
-	p := push.New(base, g.job()).Client(escaping{client}).Grouping("cluster", cluster)
+	p := push.New(base, g.job()).Client(escaping{ctx, client}).Grouping("cluster", cluster)
 	if kind != "" {
 		p = p.Grouping("type", kind)
 	}
@@ -110,7 +110,10 @@ func (g Gateway) job() string { return cmp.Or(g.Job, DefaultJob) }
 // escaping corrects the path of a push. The client library escapes a space as +, which the
 // Pushgateway takes literally: the label would be "prod+eu" for the cluster "prod eu". A real
 // plus is escaped as %2B.
-type escaping struct{ client *http.Client }
+type escaping struct {
+	ctx    context.Context // the library has none for a deletion
+	client *http.Client
+}
 
 func (e escaping) Do(r *http.Request) (*http.Response, error) {
 	path := r.URL.EscapedPath()
@@ -122,7 +125,7 @@ func (e escaping) Do(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	r.URL.Path, r.URL.RawPath = plain, path
-	return e.client.Do(r)
+	return e.client.Do(r.WithContext(e.ctx))
 }
 
 // maxGroups is the maximum size of the Pushgateway's list of groups, in bytes.

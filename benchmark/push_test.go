@@ -2,6 +2,8 @@ package benchmark
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -170,10 +172,18 @@ func TestPush(t *testing.T) {
 	if err := wrong.Push(t.Context(), r, true); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("without the CA: %v", err)
 	}
+	silent, err := freeport.Listen() // nobody accepts its connections
+	etcdtest.OK(t, err)
+	defer silent.Close()
 	wrong = g
-	wrong.Timeout, wrong.URL = 200*time.Millisecond, "https://192.0.2.1:9091"
+	wrong.Timeout, wrong.URL = 200*time.Millisecond, "https://"+silent.Addr().String()
 	if err := wrong.Push(t.Context(), r, true); err == nil {
 		t.Error("unreachable gateway: no error")
+	}
+	interrupted, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := wrong.Delete(interrupted, r.Cluster, r.Type); !errors.Is(err, context.Canceled) {
+		t.Errorf("an interrupt does not end a deletion: %v", err)
 	}
 }
 
