@@ -3,11 +3,10 @@ package benchmark
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 // Limits beyond which something counts as a bottleneck. The one for the disk is
@@ -82,14 +81,7 @@ func clientEvidence(r Report, memberCPU float64) []string {
 }
 
 // remote reports whether the endpoint is on another host, judging by its name.
-func (r *recorder) remote() bool {
-	u, err := url.Parse(r.endpoint)
-	if err != nil {
-		return true
-	}
-	h := u.Hostname()
-	return h != "localhost" && h != "::1" && !strings.HasPrefix(h, "127.")
-}
+func (r *recorder) remote() bool { return !etcd.Loopback(r.endpoint) }
 
 // newMemberReports compares the members' metrics from before and after the
 // measurement.
