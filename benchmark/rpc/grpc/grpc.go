@@ -178,7 +178,7 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	for {
 		select {
 		case call := <-c.ended:
-			return c.handOut(append(done, call)), nil
+			return c.handOut(done, call), nil
 		case <-lost:
 			if left, reason := c.fate(); left == 0 {
 				return done, reason
@@ -188,14 +188,16 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	}
 }
 
-// handOut adds the calls that have ended in the meantime.
-func (c *conn) handOut(done []*rpc.Call) []*rpc.Call {
+// handOut adds the first call, and those that have ended in the meantime.
+func (c *conn) handOut(done []*rpc.Call, first *rpc.Call) []*rpc.Call {
+	earlier := len(done)
+	done = append(done, first)
 	for len(c.ended) > 0 { // only Receive takes from it
 		done = append(done, <-c.ended)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.waiting -= len(done)
+	c.waiting -= len(done) - earlier
 	return done
 }
 

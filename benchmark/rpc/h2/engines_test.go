@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -204,4 +205,30 @@ func TestEnginesAgreeOnLatency(t *testing.T) {
 		}
 	}
 	t.Errorf("%q", differ)
+}
+
+// Receive appends to a list that already has calls, and still reports the end of the connection.
+func TestEnginesAppend(t *testing.T) {
+	_, url := grpcServer(t, echoKV)
+	for _, e := range engines() {
+		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: 20 * time.Second, InFlight: 1})
+		etcdtest.OK(t, err)
+		var done []*rpc.Call
+		for _, call := range reads(t, 3, 1) {
+			c.Send(call)
+			c.Flush()
+			done, err = c.Receive(done)
+			etcdtest.OK(t, err)
+		}
+		etcdtest.OK(t, c.Close())
+		var ended atomic.Bool
+		go func() {
+			_, err := c.Receive(nil)
+			ended.Store(err != nil)
+		}()
+		etcdtest.Eventually(t, 20*time.Second, e.Name()+" reports that it is closed", ended.Load)
+		if len(done) != 3 {
+			t.Errorf("%s: %d calls, want 3", e.Name(), len(done))
+		}
+	}
 }
