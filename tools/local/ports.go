@@ -13,15 +13,16 @@ import (
 
 // MemberPort returns the wanted port if it is free. Otherwise it prints a note and returns
 // 0, which means any port. free returns an error if an address is in use.
-func MemberPort(want int, free func(addr string) error, stdout io.Writer) int {
+func MemberPort(want int, free func(addr string) error, stdout io.Writer) (int, error) {
 	if want == 0 {
-		return 0
+		return 0, nil
 	}
-	if err := free(freeport.Loopback(want)); err != nil {
-		fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member gets another one, see below\n", want, err)
-		return 0
+	err := free(net.JoinHostPort("127.0.0.1", strconv.Itoa(want)))
+	if err == nil {
+		return want, nil
 	}
-	return want
+	fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member gets another one, see below\n", want, err)
+	return 0, nil
 }
 
 // Addr returns the wanted address if it is free. Otherwise it prints a note and returns an

@@ -30,9 +30,9 @@ func TestMemberPort(t *testing.T) {
 		said      string
 	}{{2379, 2379, ""}, {0, 0, ""}, {22379, 0, "22379 is not available (in use)"}} {
 		var out bytes.Buffer
-		got := MemberPort(test.want, taken("127.0.0.1:22379"), &out)
-		if got != test.got || !strings.Contains(out.String(), test.said) || (test.said == "") != (out.Len() == 0) {
-			t.Errorf("port %d: %d, %q", test.want, got, &out)
+		got, err := MemberPort(test.want, taken("127.0.0.1:22379"), &out)
+		if err != nil || got != test.got || !strings.Contains(out.String(), test.said) || (test.said == "") != (out.Len() == 0) {
+			t.Errorf("port %d: %d, %v, %q", test.want, got, err, &out)
 		}
 	}
 }

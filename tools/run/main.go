@@ -115,7 +115,9 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	}
 	ports := make([]int, len(o.ports))
 	for i, port := range o.ports {
-		ports[i] = local.MemberPort(port, local.Free, stdout)
+		if ports[i], err = local.MemberPort(port, local.Free, stdout); err != nil {
+			return err
+		}
 	}
 	listen, err := local.Addr("the exporter", o.listen, local.Free, stdout)
 	if err != nil {
