@@ -23,8 +23,10 @@ package etcdtest
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -57,12 +59,15 @@ const startLimit = time.Minute
 // that purpose, and then never returns. Otherwise it lets twice as many tests run in
 // parallel, because those with members mostly wait, and spends more memory than time on
 // garbage; programs that they start end at once. An explicit -parallel, GOGC or GORACE takes
-// precedence.
+// precedence. Tests ask no name server, unless they bring their own.
 func Main() {
 	raw, ok := os.LookupEnv(argsEnv)
 	if !ok {
 		if f := flag.Lookup("test.parallel"); f != nil {
 			_ = f.Value.Set(strconv.Itoa(2 * runtime.GOMAXPROCS(0)))
+			net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+				return nil, errors.New("tests have no name server")
+			}}
 		}
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(400)

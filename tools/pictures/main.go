@@ -108,7 +108,7 @@ func shoot(ctx context.Context, page, png string, height int) error {
 		return err
 	}
 	browser := exec.CommandContext(ctx, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
-		"--hide-scrollbars", "--user-data-dir="+dir, "--screenshot="+png, fmt.Sprintf("--window-size=%d,%d", pageWidth, height), "file://"+html)
+		"--host-resolver-rules=MAP * ~NOTFOUND", "--hide-scrollbars", "--user-data-dir="+dir, "--screenshot="+png, fmt.Sprintf("--window-size=%d,%d", pageWidth, height), "file://"+html)
 	if out, err := browser.CombinedOutput(); err != nil {
 		return fmt.Errorf("chromium: %w\n%s", err, out)
 	}
