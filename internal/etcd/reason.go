@@ -61,7 +61,6 @@ var says = []struct {
 	{"request timed out", cluster.ReasonTimeout},
 	{"context deadline exceeded", cluster.ReasonTimeout},
 	{"larger than max", cluster.ReasonTooLarge},
-	{"frame too large", cluster.ReasonInvalid}, // the response of an HTTP/1 server
 	{"no such host", cluster.ReasonDNS},
 	{"connection refused", cluster.ReasonRefused},
 	{"i/o timeout", cluster.ReasonTimeout},

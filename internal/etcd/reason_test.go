@@ -45,6 +45,9 @@ func TestReasonOfAnswers(t *testing.T) {
 		{codes.Unimplemented, "unknown service etcdserverpb.Maintenance", cluster.ReasonUnimplemented},
 		{codes.Internal, "grpc: failed to unmarshal the received message", cluster.ReasonInvalid},
 		{codes.Unavailable, "error reading from server: EOF", cluster.ReasonUnreachable},
+		// It is chance whether a call sees the first or the second if a server sends noise.
+		{codes.Unavailable, "http2: frame too large", cluster.ReasonUnreachable},
+		{codes.Unavailable, errClosed.Error(), cluster.ReasonUnreachable},
 		{codes.Aborted, "what a later etcd may say", cluster.ReasonOther},
 	} {
 		if got := FailureOf(status.Error(test.code, test.text), nil, time.Second); got.Reason != test.want {
