@@ -52,6 +52,7 @@ func servePrometheus(t *testing.T, config string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "prometheus.yml")
+	config = strings.ReplaceAll(config, "alertmanager:9093", "127.0.0.1:1") // of the examples: alerts stay on this host
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
