@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 )
 
 var (
@@ -36,7 +37,7 @@ type objects struct {
 
 // watchAll begins to copy the objects that the operator needs.
 func (o *operator) watchAll(ctx context.Context) (err error) {
-	if o.clusters, err = o.watch(ctx, clusterResource, func() { wake(o.changed) }); err == nil {
+	if o.clusters, err = o.watch(ctx, clusterResource, func() { background.Wake(o.changed) }); err == nil {
 		o.inspections, err = o.watch(ctx, inspectionResource, func() {})
 	}
 	return err

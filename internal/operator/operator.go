@@ -19,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 )
 
 // Options of Run.
@@ -77,14 +79,6 @@ func Run(ctx context.Context, options Options) error {
 	return nil
 }
 
-// wake makes the reader of a channel with room for one element read it.
-func wake(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // it will
-	}
-}
-
 // pause waits for that long, unless it is woken or ctx ends.
 func pause(ctx context.Context, d time.Duration, woken <-chan struct{}) {
 	select {
@@ -131,7 +125,7 @@ func (o *operator) write(ctx context.Context) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(targets) != len(o.targets) {
-		wake(o.written)
+		background.Wake(o.written)
 	}
 	o.targets = targets
 	return nil
