@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path/filepath"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -63,7 +62,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	if backup.InUse(local) {
 		return fmt.Errorf("%s belongs to a running member, and changes while it is read: use a backup instead, see ctl snapshot save", file)
 	}
-	contents, database, unpacked, err := snapshot.Open(local, cmp.Or(b.work, filepath.Dir(local)), b.minFree)
+	contents, database, unpacked, err := snapshot.Open(local, cmp.Or(b.work, backup.WorkDirectory(ctx, local)), b.minFree)
 	if err != nil {
 		return err
 	}

@@ -173,63 +173,6 @@ func printRecord(w io.Writer, form, file string, r backup.Record) error {
 	return err
 }
 
-const snapshotCheckHelp = "Verify an existing backup, whatever tool created it. " +
-	"This checks its hash and restores it to a temporary directory. The result is recorded in FILE.json, where serve finds it."
-
-func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) action {
-	files := cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().Strings()
-	b := addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
-	noRecord := cmd.Flag("no-record", "Do not write a record of the result.").Bool()
-	return func(ctx context.Context, stdout, stderr io.Writer) error {
-		var errs []error
-		for _, file := range *files {
-			if ctx.Err() != nil {
-				return errors.Join(append(errs, interrupted(ctx, errors.New("interrupted")))...)
-			}
-			errs = append(errs, b.check(ctx, file, !*noRecord, stdout, stderr))
-		}
-		return errors.Join(errs...)
-	}
-}
-
-func (b *backupFlags) check(ctx context.Context, file string, record bool, stdout, stderr io.Writer) error {
-	at, name, err := b.target.placeOf(ctx, file)
-	if err != nil {
-		return err
-	}
-	r, failure := b.test(ctx, file)
-	if record && r.Size > 0 {
-		if err := backup.WriteRecord(ctx, at, name, r); err != nil {
-			fmt.Fprintf(stderr, "etcd-monitor: cannot record the result, so serve does not show it: %v\n", err)
-		}
-	}
-	if failure != nil {
-		return failure
-	}
-	if r.Copied {
-		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabase(file))
-	}
-	if b.target.output == "json" {
-		return printRecord(stdout, "json", file, r)
-	}
-	_, err = fmt.Fprintf(stdout, "%s can be restored: %d keys, revision %d, %d bytes, taken %s\n", file, r.Keys, r.Revision, r.Size, r.TakenAt.Format(time.RFC3339))
-	return err
-}
-
-// test restores a backup, and returns its updated record.
-func (b *backupFlags) test(ctx context.Context, file string) (backup.Record, error) {
-	local, done, err := b.borrow(ctx, file)
-	if err != nil {
-		return backup.Record{}, err
-	}
-	defer done()
-	r, err := snapshot.Check(ctx, local, cmp.Or(b.work, filepath.Dir(local)), b.minFree)
-	if err != nil && local != file { // it names a temporary file, or none
-		err = fmt.Errorf("%s: %w", file, err)
-	}
-	return r, err
-}
-
 const usualDataDir = "/var/lib/etcd"
 
 const snapshotRestoreHelp = "Print the commands for restoring a cluster from a backup, for each member. " +
@@ -318,7 +261,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		}
 	}
 	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
-	unpack, file := contents.UnpackCommand(s.file)
+	unpack, file := contents.UnpackCommand(ctx, s.file)
 	return snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: s.dataDir, Copied: contents.Copied, Unpack: unpack,
 		Bump: s.kubernetes == "yes" || s.kubernetes == "auto" && contents.Kubernetes,

@@ -1,18 +1,8 @@
-// Package backup finds the backups of a cluster on disk: those that etcd-monitor
-// made, which have a record beside them, and those that other tools made. It also
-// writes backups and their records.
+// Package backup finds the backups of a cluster: those that etcd-monitor made, and those
+// that other tools made. It also writes backups, and the records that describe them.
 package backup
 
-import (
-	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"time"
-)
+import "time"
 
 // RecordSuffix is appended to the name of a backup to name its record.
 const RecordSuffix = ".json"
@@ -24,7 +14,7 @@ const maxRecord = 1 << 20
 // version of etcd-monitor would misunderstand a record.
 const recordFormat = 1
 
-// Record describes a backup. It is stored beside the backup as JSON.
+// Record describes a backup. It is stored as JSON; see [location].
 type Record struct {
 	Format    int       `json:"format,omitempty"`     // set by WriteRecord; 0 in the oldest records, which have version 1
 	Cluster   string    `json:"cluster,omitempty"`    // name in the configuration
@@ -61,57 +51,4 @@ type Record struct {
 type Member struct {
 	Name     string   `json:"name"`
 	PeerURLs []string `json:"peer_urls"`
-}
-
-// ReadRecord reads the record of a backup. The error is fs.ErrNotExist if there is none, or
-// if it describes other content than the file has. A file with the size 0 is not compared.
-func ReadRecord(ctx context.Context, at Place, file File) (Record, error) {
-	r, err := readRecord(ctx, at, file.Name)
-	if err != nil || file.Size == 0 {
-		return r, err
-	}
-	tail := ""
-	if r.Tail != "" {
-		tail = readTail(ctx, at, file)
-	}
-	return r.describing(file, tail)
-}
-
-// Describe returns the record of a backup on disk. Without one, it has only the time when the
-// backup was taken, as far as the file shows it.
-func Describe(ctx context.Context, file string) (Record, error) {
-	at, name := Of(file)
-	r, err := ReadRecord(ctx, at, File{Name: name})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) || !r.TakenAt.IsZero() {
-		return r, err
-	}
-	info, err := os.Stat(file)
-	if err == nil {
-		r.TakenAt = TakenAt(File{Name: name, Time: info.ModTime().UTC()}, time.Now())
-	}
-	return r, err
-}
-
-// readRecord returns what the record says, whatever the file is now.
-func readRecord(ctx context.Context, at Place, name string) (Record, error) {
-	var r Record
-	name += RecordSuffix
-	f, err := at.Open(ctx, name)
-	if err != nil {
-		return r, err
-	}
-	text, err := io.ReadAll(io.LimitReader(f, maxRecord+1))
-	if err := errors.Join(err, f.Close()); err != nil {
-		return r, fmt.Errorf("%s: %w", name, err)
-	}
-	if len(text) > maxRecord {
-		return r, fmt.Errorf("%s: not a record of a backup", name)
-	}
-	if err := json.Unmarshal(text, &r); err != nil {
-		return Record{}, fmt.Errorf("%s: %w", name, err)
-	}
-	if r.Format > recordFormat {
-		return Record{}, fmt.Errorf("%s has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: use the newer version", name, r.Format, recordFormat)
-	}
-	return r, nil
 }

@@ -86,7 +86,10 @@ func (d Directory) List(ctx context.Context) ([]File, error) {
 	named := strings.Trim(filepath.Base(d.pattern), "*") != ""
 	for _, path := range matches {
 		l.add(path, maxDepth, false, named)
-		l.add(path+RecordSuffix, 0, false, false)
+	}
+	records, _ := Directory{d.root, d.pattern + RecordSuffix}.matches() // the pattern is valid
+	for _, path := range records {                                      // also those whose backups are gone, which may be hazards
+		l.add(path, -1, false, false)
 	}
 	return l.files()
 }

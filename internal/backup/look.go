@@ -50,6 +50,7 @@ type State struct {
 	Proven      time.Time // when the newest of those was taken; zero if there is none
 	All         []Found   // by name
 	Others      int       // backups at the same place that belong to another cluster
+	Hazards     []Hazard
 }
 
 // Found is a backup at a place.
@@ -102,7 +103,7 @@ func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
 		turns <- struct{}{}
 		all.Go(func() {
 			var err error
-			if findings[i], err = f.examine(ctx, at, file, listed[file.Name+RecordSuffix]); err != nil {
+			if findings[i], err = f.examine(ctx, at, file, recordsOf(at, file.Name, listed)); err != nil {
 				cancel(err) // the place no longer answers
 			}
 			<-turns
@@ -113,10 +114,21 @@ func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
 		d.inherit(ctx, findings)
 	}
 	s := f.sum(files, findings, of)
+	s.Hazards = Hazards(ctx, at, files)
 	if err := context.Cause(ctx); err != nil {
 		return State{}, err
 	}
 	return s, nil
+}
+
+// recordsOf returns where the record of a backup may be. An object store charges for each
+// request, so there it must be in the list.
+func recordsOf(at Place, name string, listed map[string]bool) []location {
+	all := locations(at, name)
+	if _, local := at.(onDisk); local {
+		return all
+	}
+	return slices.DeleteFunc(all, func(l location) bool { return !listed[l.name] })
 }
 
 // finding is what is known of a file.
@@ -126,9 +138,9 @@ type finding struct {
 	record Record
 }
 
-func (f *Finder) examine(ctx context.Context, at Place, file File, recorded bool) (finding, error) {
-	if recorded {
-		if r, err := readRecord(ctx, at, file.Name); err == nil {
+func (f *Finder) examine(ctx context.Context, at Place, file File, records []location) (finding, error) {
+	if len(records) > 0 {
+		if r, _, err := readFirst(ctx, records); err == nil {
 			j := judgement{backup: true}
 			if before := f.known[file.Name]; before.file == file && before.tail != "" {
 				j = before

@@ -113,6 +113,9 @@ type unreadable struct{ Content }
 func (unreadable) ReadAt([]byte, int64) (int, error) { return 0, errRefused }
 
 func (u unreliable) Open(ctx context.Context, name string) (Content, error) {
+	if strings.HasSuffix(name, RecordSuffix) {
+		return nil, os.ErrNotExist
+	}
 	if u.left.Add(-1) < 0 {
 		return nil, errRefused
 	}

@@ -39,7 +39,7 @@ func (d Directory) inherit(ctx context.Context, findings []finding) {
 	began := time.Now()
 	for _, f := range packed {
 		for _, original := range []string{Stem(f.file.Name), Stem(f.file.Name) + ".db"} {
-			r, err := readRecord(ctx, d, original)
+			r, _, err := readFirst(ctx, locations(d, original))
 			if err != nil || r.SHA256 == "" || r.TakenAt.IsZero() {
 				continue
 			}

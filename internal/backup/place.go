@@ -2,14 +2,19 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 )
 
+// ErrArchived means that an object is in an archive class of its store, and cannot be read until
+// it is restored from there.
+var ErrArchived = errors.New("it is in an archive class")
+
 // Place is where backups are kept: a [Directory], or a part of an object store.
 type Place interface {
 	// List returns the files, sorted by name, backups and their records alike. Hidden
-	// files are left out. A place that does not exist is empty.
+	// files are left out, except for the records in an object store. A place that does not exist is empty.
 	List(ctx context.Context) ([]File, error)
 	// Open opens a file. The error is fs.ErrNotExist if there is none.
 	Open(ctx context.Context, name string) (Content, error)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // partSuffix ends the names of files that are still being written.
@@ -43,7 +45,11 @@ func NewPart(name string) (*Part, error) {
 func Workplace(directory, base string) (path string, done func(), err error) {
 	prefix := "." + base + "."
 	removeStale(directory, prefix)
-	path, err = os.MkdirTemp(directory, prefix+"*"+partSuffix)
+	at := Directory{root: directory}
+	err = keepingTime(at, base, func() (err error) {
+		path, err = os.MkdirTemp(directory, prefix+"*"+partSuffix)
+		return err
+	})
 	if err != nil {
 		return "", nil, err
 	}
@@ -52,7 +58,7 @@ func Workplace(directory, base string) (path string, done func(), err error) {
 		err = lock(d)
 	}
 	done = func() {
-		_ = os.RemoveAll(path) // if this fails, the next run removes it
+		_ = keepingTime(at, base, func() error { return os.RemoveAll(path) }) // if this fails, the next run removes it
 		_ = d.Close()
 	}
 	if err != nil {
@@ -119,5 +125,24 @@ func Remove(ctx context.Context, at Place, name string) error {
 	if err := at.Remove(ctx, name); err != nil {
 		return err
 	}
-	return at.Remove(ctx, name+RecordSuffix)
+
+	_, record, err := readFirst(ctx, locations(at, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return record.at.Remove(ctx, record.name)
+}
+
+// keepingTime changes the entries of the directory of a file, and gives the directory its time
+// back. Scripts that keep a directory for each day prune them by that time.
+func keepingTime(at Place, name string, change func() error) error {
+	if _, local := at.(onDisk); !local {
+		return change()
+	}
+
+	directory := filepath.Dir(at.Path(name))
+	if before, err := os.Stat(directory); err == nil {
+		defer func() { _ = os.Chtimes(directory, time.Time{}, before.ModTime()) }() // only its owner may
+	}
+	return change()
 }

@@ -89,6 +89,11 @@ func (m *monitor) lookAtBackups(ctx context.Context, c config.Backups, of backup
 	if state.Others > 0 && (last == nil || last.Others != state.Others) {
 		m.log.Warn("backups of another cluster, or from before a restore, are not counted", "place", c.Place, "count", state.Others, "cluster_id", of.ID)
 	}
+	if len(state.Hazards) > 0 && (last == nil || len(last.Hazards) != len(state.Hazards)) {
+		for _, h := range state.Hazards {
+			m.log.Warn("records endanger the backups of another tool", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
+		}
+	}
 	b := &Backups{State: state, OK: true, Proof: c.Proven}
 	for _, f := range state.All {
 		r := f.Record

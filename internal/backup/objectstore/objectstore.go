@@ -6,9 +6,12 @@ package objectstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -75,8 +78,27 @@ func (p *Place) Path(name string) string { return "s3://" + p.bucket + "/" + p.r
 func (p *Place) List(ctx context.Context) ([]backup.File, error) {
 	// Only what can match is transferred.
 	literal, _, _ := strings.Cut(strings.NewReplacer("?", "*", "[", "*", `\`, "*").Replace(p.pattern), "*")
-	var files []backup.File
 	tags := map[string]string{}
+	files, err := p.list(ctx, literal, tags)
+	if err != nil {
+		return nil, err
+	}
+
+	if literal != "" { // the names of hidden records begin differently
+		records, err := p.list(ctx, backup.HiddenDirectory+"/."+literal, tags)
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // access keys may be limited to the prefix
+			return nil, err
+		}
+		files = append(records, files...)
+		slices.SortFunc(files, func(a, b backup.File) int { return strings.Compare(a.Name, b.Name) })
+	}
+	p.records.listed(tags)
+	return files, nil
+}
+
+// list returns the objects of the place whose names begin with literal, and notes their tags.
+func (p *Place) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
+	var files []backup.File
 	for o := range p.client.ListObjectsIter(ctx, p.bucket, minio.ListObjectsOptions{Prefix: p.root + literal, Recursive: true}) {
 		if o.Err != nil {
 			return nil, p.explain("list", literal, o.Err)
@@ -94,20 +116,19 @@ func (p *Place) List(ctx context.Context) ([]backup.File, error) {
 			return nil, fmt.Errorf("%s has more than %d objects: name the directory of the backups, or give a pattern", p.Path(""), maxObjects)
 		}
 	}
-	p.records.listed(tags)
 	return files, ctx.Err()
 }
 
 // match reports whether a pattern matches a name or one of the directories above it, as a
 // pattern of files does, and whether it names the object itself.
 func match(pattern, name string) (included, named bool, err error) {
-	if strings.HasPrefix(name, ".") || strings.Contains(name, "/.") || strings.HasSuffix(name, "/") { // hidden, or an empty directory
+	above, record := backup.Described(name)
+	if strings.HasPrefix(above, ".") || strings.Contains(above, "/.") || strings.HasSuffix(name, "/") { // hidden, or an empty directory
 		return false, false, nil
 	}
 	if pattern == "" {
 		return true, false, nil
 	}
-	above, record := strings.CutSuffix(name, backup.RecordSuffix)
 	for ; above != "."; above = path.Dir(above) {
 		if ok, err := matches(pattern, above); ok || err != nil {
 			return ok, !record && above == name && strings.Trim(path.Base(pattern), "*") != "", err

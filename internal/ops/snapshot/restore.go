@@ -1,8 +1,10 @@
 package snapshot
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
@@ -107,7 +109,7 @@ var unpackers = map[string]string{"bzip2": "bzip2 -dc", "gzip": "gzip -dc", "zst
 
 // UnpackCommand returns the command that unpacks the backup in a file, and the file that
 // it creates. etcdutl cannot do it. The command is empty if the backup is not packed.
-func (c Contents) UnpackCommand(file string) (command, unpacked string) {
+func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpacked string) {
 	if len(c.Packing) == 0 {
 		return "", file
 	}
@@ -126,5 +128,8 @@ func (c Contents) UnpackCommand(file string) (command, unpacked string) {
 		steps = append(steps, strings.Join(words, " "))
 	}
 	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // the command must not replace another backup
+	if backup.ToolOf(ctx, file) != "" {                                                   // it would count one more backup, and remove another
+		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
+	}
 	return strings.Join(steps, " | ") + " > " + config.ShellQuote(unpacked), unpacked
 }

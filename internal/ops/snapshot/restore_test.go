@@ -51,7 +51,7 @@ func TestUnpackCommand(t *testing.T) {
 		{layers(gzip, backup.Layer{Form: "tar", Path: "etcd.db"}), "all.tar.gz", "gzip -dc all.tar.gz | tar -xOf - etcd.db > all-unpacked.db", "all-unpacked.db"},
 		{layers(backup.Layer{Form: "tar", Path: "e.zst"}, backup.Layer{Form: "zstd"}), "all.tar", "tar -xOf all.tar e.zst | zstd -dc > all-unpacked.db", "all-unpacked.db"},
 	} {
-		if got, to := c.contents.UnpackCommand(c.file); got != c.want || to != c.to {
+		if got, to := c.contents.UnpackCommand(t.Context(), c.file); got != c.want || to != c.to {
 			t.Errorf("%s: %s, to %s\nwant %s", c.file, got, to, c.want)
 		}
 	}

@@ -25,8 +25,8 @@ type Options struct {
 	// because etcd allows only root to read the database. Its Endpoints must be
 	// set.
 	Cluster config.Cluster
-	// Work is the directory for the test restore; empty means the directory of
-	// the backup.
+	// Work is the directory for the test restore; empty means that of
+	// [backup.WorkDirectory].
 	Work string
 	// MinFree is how many bytes must stay free on the disks; 0 means 5 %, between 192 MiB
 	// and 1 GiB, and a negative number the whole disk.
@@ -52,13 +52,17 @@ func (o Options) notice(text string) {
 //
 // If there is not enough space for the test restore, the record has no ProvenAt.
 func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
-	o.Work = cmp.Or(o.Work, filepath.Dir(file))
+	o.Work = cmp.Or(o.Work, backup.WorkDirectory(ctx, file))
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return backup.Record{}, fmt.Errorf("%s is not a regular file, and would be replaced by one", file)
 	}
 	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // notice before the download
 		return backup.Record{}, fmt.Errorf("%s is not a directory in which the backup can be tested", o.Work)
 	}
+	if tool := backup.ToolOf(ctx, file); tool != "" {
+		o.notice(fmt.Sprintf("%s takes %s for one of its own backups, and may count it when it removes old ones: better save to another directory", tool, file))
+	}
+
 	r, err := o.each(ctx, func(s source) (backup.Record, error) {
 		if err := room(filepath.Dir(file), s.status.DBSize.V, o.MinFree); err != nil {
 			return backup.Record{}, writeError{err}

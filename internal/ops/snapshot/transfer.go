@@ -70,15 +70,13 @@ func Download(ctx context.Context, at backup.Place, name, directory string, minF
 	if err := room(directory, files[i].Size, minFree); err != nil {
 		return "", err
 	}
-	for _, f := range files {
-		if f.Name != name && f.Name != name+backup.RecordSuffix {
-			continue
-		}
-		if err := transfer(ctx, at, f, directory); err != nil {
-			return "", err
-		}
+	if err := transfer(ctx, at, files[i], directory); err != nil {
+		return "", err
 	}
-	return file, os.Chtimes(file, files[i].Time, files[i].Time) // the time of the backup, if there is no record
+	if err := os.Chtimes(file, files[i].Time, files[i].Time); err != nil { // the time of the backup, if there is no record
+		return "", err
+	}
+	return file, backup.CopyRecord(ctx, at, name, file)
 }
 
 func transfer(ctx context.Context, from backup.Place, f backup.File, directory string) error {

@@ -1,0 +1,178 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+)
+
+// A Hazard is a set of records that earlier versions wrote, and that mislead another tool.
+type Hazard struct {
+	Records []string // their names at the place
+	Text    string   // what the tool does with them
+
+	tool *tool
+}
+
+// Hazards returns the records among the files of a place that endanger another tool's backups.
+// A record stays dangerous after the tool has removed its backup.
+func Hazards(ctx context.Context, at Place, files []File) []Hazard {
+	ofK3s := map[string]bool{} // by directory
+	for _, f := range files {
+		if madeByK3s(at, f.Name) {
+			ofK3s[path.Dir(f.Name)] = true
+		}
+	}
+
+	records := map[*tool][]string{}
+	for _, f := range files {
+		name, isRecord := Described(f.Name)
+		if !isRecord || f.Name != beside(at, name).name {
+			continue
+		}
+		t := toolByName(at, name)
+		if t == nil && ofK3s[path.Dir(name)] {
+			t = k3s
+		}
+		if t != nil && mayBeOurs(ctx, beside(at, name)) {
+			records[t] = append(records[t], f.Name)
+		}
+	}
+
+	var all []Hazard
+	for _, t := range tools {
+		if names := records[t]; len(names) > 0 && t.danger != "" {
+			text := fmt.Sprintf("records that an earlier version of etcd-monitor wrote (%d, such as %s) endanger the backups of %s, which %s",
+				len(names), at.Path(names[0]), t.name, t.danger)
+			all = append(all, Hazard{names, text, t})
+		}
+	}
+	return all
+}
+
+// mayBeOurs reports whether a file is a record of ours, or cannot be read at present.
+func mayBeOurs(ctx context.Context, l location) bool {
+	r, err := readAt(ctx, l)
+	if _, alien := errors.AsType[contentError](err); alien || errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	return err != nil || r.ours()
+}
+
+// ours tells a record from other JSON. Every version has written these fields.
+func (r Record) ours() bool { return r.SHA256 != "" && !r.TakenAt.IsZero() }
+
+// HazardsNear returns the hazards in the directory of a backup.
+func HazardsNear(ctx context.Context, at Place, name string) ([]Hazard, error) {
+	if toolOf(ctx, at, name) == nil {
+		return nil, nil
+	}
+
+	files, err := neighbours(ctx, at, name)
+	if errors.Is(err, fs.ErrPermission) { // access keys may be allowed to read, but not to list
+		files = nil
+		if _, err = readAt(ctx, beside(at, name)); err == nil {
+			files = []File{{Name: beside(at, name).name}}
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		return nil, err
+	}
+	return Hazards(ctx, at, files), nil
+}
+
+// neighbours returns the files in the directory of a backup. Those on disk have only names.
+func neighbours(ctx context.Context, at Place, name string) ([]File, error) {
+	if _, local := at.(onDisk); !local {
+		files, err := at.List(ctx)
+		return slices.DeleteFunc(files, func(f File) bool { return path.Dir(f.Name) != path.Dir(name) }), err
+	}
+
+	entries, err := os.ReadDir(filepath.Dir(at.Path(name)))
+	var files []File
+	for _, e := range entries {
+		files = append(files, File{Name: path.Join(path.Dir(name), e.Name())})
+	}
+	return files, err
+}
+
+// Move moves the records to where the tool does not see them, and returns how many it has
+// moved. A file that is not a record of ours stays, whatever its name.
+func (h Hazard) Move(ctx context.Context, at Place) (moved int, err error) {
+	var errs []error
+	for _, record := range h.Records {
+		name, _ := Described(record)
+		if err := move(ctx, at, name, safeLocation(at, name, h.tool)); err != nil {
+			errs = append(errs, fmt.Errorf("cannot move %s, remove it yourself: %w", at.Path(record), err))
+			continue
+		}
+		moved++
+	}
+	return moved, errors.Join(errs...)
+}
+
+func move(ctx context.Context, at Place, name string, to location) error {
+	from := beside(at, name)
+	r, err := readAt(ctx, from)
+	if err != nil {
+		return err
+	}
+	if !r.ours() {
+		return errors.New("it is not a record of etcd-monitor")
+	}
+
+	// A record that is there already is the newer one, unless an earlier version has tested the
+	// backup again since.
+	if newer, err := readAt(ctx, to); err != nil || r.ProvenAt.After(newer.ProvenAt) {
+		if err := writeAt(ctx, to, r, at.Path(name)); err != nil {
+			return err
+		}
+	}
+	return keepingTime(at, name, func() error { return at.Remove(ctx, from.name) })
+}
+
+// RemoveOrphans removes our hidden and outside records in the directory of a backup on disk if
+// their backups are gone, because the tool that prunes those does not know them.
+func RemoveOrphans(ctx context.Context, at Place, name string) error {
+	if _, local := at.(onDisk); !local { // it would need a listing, and the permission to delete
+		return nil
+	}
+	files, err := neighbours(ctx, at, name)
+	if err != nil {
+		return err
+	}
+
+	var candidates []location
+	present := map[string]bool{}
+	for _, f := range files {
+		present[f.Name], present[Stem(f.Name)], present[Stem(f.Name)+".db"] = true, true, true // see inherit
+		if described, isRecord := Described(f.Name); isRecord && f.Name == hidden(at, described).name {
+			candidates = append(candidates, location{at, f.Name})
+		}
+	}
+	out := outside(at, name).at
+	entries, err := os.ReadDir(out.Path(""))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, e := range entries {
+		candidates = append(candidates, location{out, e.Name()})
+	}
+
+	var errs []error
+	for _, l := range candidates {
+		described, _ := Described(path.Base(l.name))
+		if present[path.Join(path.Dir(name), described)] {
+			continue
+		}
+		if r, err := readAt(ctx, l); err == nil && r.ours() {
+			errs = append(errs, keepingTime(l.at, l.name, func() error { return l.at.Remove(ctx, l.name) }))
+		}
+	}
+	return errors.Join(errs...)
+}
