@@ -86,7 +86,7 @@ func datedName(layout string) func(time.Time) string {
 var hosts = []host{
 	// pkg/etcd/snapshot.go: it lists every file at any depth, and prunes those with its prefix.
 	{name: "k3s", misled: true, backup: unixName("etcd-snapshot-birch-%d"), dates: each(func(e entry) (time.Time, bool) { return k3sDate(e), !e.directory })},
-	{name: "RKE2 with another name", misled: true, backup: unixName("nightly-cp-%d"), dates: each(func(e entry) (time.Time, bool) { return k3sDate(e), !e.directory })},
+	{name: "RKE2 with another name", misled: true, backup: unixName("nightly-cp-20240312-0930-%d"), dates: each(func(e entry) (time.Time, bool) { return k3sDate(e), !e.directory })},
 	// pkg/etcd/s3/s3.go: the same, but without what is in a directory .metadata.
 	{name: "k3s in a store", misled: true, inStore: true, backup: unixName("on-demand-birch-%d"), dates: each(func(e entry) (time.Time, bool) {
 		return k3sDate(e), !e.directory && path.Base(path.Dir(e.name)) != ".metadata"

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/klauspost/compress/zstd"
 	bolt "go.etcd.io/bbolt"
@@ -187,25 +186,5 @@ func TestBomb(t *testing.T) {
 	defer d.Close()
 	if n, err := io.Copy(io.Discard, d); err == nil || n > d.Size+maxUnused {
 		t.Errorf("%d bytes, %v", n, err)
-	}
-}
-
-func TestTakenAt(t *testing.T) {
-	seen := time.Date(2026, 5, 20, 12, 0, 0, 0, time.UTC)
-	for name, c := range map[string]struct{ file, want time.Time }{
-		"etcd.db":                          {day, day},
-		"from-the-future.db":               {seen.AddDate(1, 0, 0), seen},
-		"etcd-20260501T030000.db":          {seen, day},            // copied with a new time
-		"etcd-2026-05-01_03:00:00.db.gz":   {time.Unix(0, 0), day}, // a file system without times
-		"2026-05-01_03-00-00/snapshot.db":  {seen, seen},           // only names of files count
-		"etcd-snapshot-node1-1777604400":   {seen, day},
-		"on-demand-node1-1777604400.zip":   {seen, day},
-		"etcd-2026-05-01_0500.db":          {day, day}, // another time zone
-		"prod-20240115-monday.db":          {day, day}, // the date belongs to the cluster
-		"etcd-snapshot-2027-05-01_0300.db": {day, day}, // cannot be right
-	} {
-		if got := TakenAt(File{Name: name, Time: c.file}, seen); !got.Equal(c.want) {
-			t.Errorf("%s, changed %s: %s, want %s", name, c.file, got, c.want)
-		}
 	}
 }

@@ -148,7 +148,7 @@ func (f *Finder) examine(ctx context.Context, at Place, file File, records []loc
 				j = judgement{file: file, backup: true, seen: time.Now(), tail: readTail(ctx, at, file)}
 			}
 			if r, err := r.describing(file, j.tail); err == nil && !r.TakenAt.IsZero() {
-				return finding{j, r}, nil
+				return finding{j, r.dated(file, time.Now())}, nil
 			}
 		}
 	}

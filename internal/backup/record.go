@@ -40,13 +40,16 @@ func RecordPath(ctx context.Context, at Place, name string) string {
 func Describe(ctx context.Context, file string) (Record, error) {
 	at, name := Of(file)
 	r, err := ReadRecord(ctx, at, File{Name: name})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) || !r.TakenAt.IsZero() {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, err
+	}
+	if !r.TakenAt.IsZero() {
+		return r.dated(File{Name: name}, time.Now()), nil
 	}
 
 	info, err := os.Stat(file)
 	if err == nil {
-		r.TakenAt = TakenAt(File{Name: filepath.ToSlash(file), Time: info.ModTime().UTC()}, time.Now())
+		r.TakenAt = TakenAt(File{Name: filepath.ToSlash(filepath.Join(realPath(at.root), name)), Time: info.ModTime().UTC()}, time.Now())
 	}
 	return r, err
 }
