@@ -19,7 +19,7 @@ var layers = []struct {
 	{"basics", []string{
 		"docs", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/socket", "internal/webclient", "api/etcd/v1alpha1",
 	}},
-	{"connections", []string{"internal/etcd"}},
+	{"connections", []string{"internal/etcd", "internal/backup/objectstore/access"}},
 	{"observation", []string{"internal/observe"}},
 	{"members' own metrics", []string{"internal/membermetrics"}},
 	{"endpoints, backups and history", []string{"internal/discover", "internal/backup", "internal/backup/objectstore", "internal/store", "internal/store/sql", "internal/store/prometheus"}},
@@ -86,7 +86,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/alertmanager", packages: "rules", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/alert", instead: "internal/alert"},
 	{library: "github.com/yuin/goldmark", packages: "internal/api/page", instead: "the page, which shows runbooks"},
-	{library: "github.com/minio/minio-go", packages: "internal/backup/objectstore", instead: "a backup.Place"},
+	{library: "github.com/minio/minio-go", packages: "internal/backup/objectstore internal/backup/objectstore/access", instead: "a backup.Place"},
 	{library: "github.com/jackc/pgx", packages: "internal/store/sql", instead: "internal/store"},
 	{library: "modernc.org/sqlite", packages: "internal/store/sql", instead: "internal/store"},
 	{library: "github.com/klauspost/compress", packages: "internal/backup internal/compress", instead: "backup.FindDatabase or compress.Coding"},

@@ -69,6 +69,8 @@ func Environment(t testing.TB, url string) {
 			t.Setenv(name, "")
 		}
 	}
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull) // the profiles of whoever runs the tests must not count
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
 	if url == "" {
 		return
 	}

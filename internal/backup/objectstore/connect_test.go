@@ -111,76 +111,50 @@ func TestCertificate(t *testing.T) {
 	}
 }
 
-func TestEndpoint(t *testing.T) {
-	s3test.Environment(t, "")
-	for _, c := range []struct {
-		configured string
-		allow      bool
-		s3, all    string // variables
-		want       string // empty: an error
-	}{
-		{want: "https://s3.amazonaws.com"},
-		{all: "https://a", want: "https://a"},
-		{s3: "https://b", all: "https://a", want: "https://b"},
-		{configured: "https://c", s3: "https://b", want: "https://c"},
-		{configured: "http://127.0.0.1:9000", want: "http://127.0.0.1:9000"},
-		{configured: "http://[::1]:9000", want: "http://[::1]:9000"},
-		{configured: "http://minio:9000"},
-		{all: "http://minio:9000"},
-		{all: "http://minio:9000", allow: true, want: "http://minio:9000"},
-		{all: "minio:9000"},
-	} {
-		t.Setenv("AWS_ENDPOINT_URL_S3", c.s3)
-		t.Setenv("AWS_ENDPOINT_URL", c.all)
-		u, err := endpoint(config.ObjectStore{Endpoint: c.configured, AllowHTTP: c.allow})
-		if (err != nil) != (c.want == "") || err == nil && u.String() != c.want {
-			t.Errorf("%+v: %v, %v", c, u, err)
-		}
-	}
-}
-
-// Only a role that is configured makes the client ask a metadata service.
-func TestProvider(t *testing.T) {
-	home := t.TempDir()
-	for _, c := range []struct {
-		config    config.ObjectStore
-		variables map[string]string
-		want      string
-	}{
-		{want: "no access keys"},
-		{variables: map[string]string{"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}, want: "*credentials.EnvAWS"},
-		{variables: map[string]string{"AWS_ACCESS_KEY_ID": "a"}, want: "needed together"},
-		{variables: map[string]string{"AWS_SHARED_CREDENTIALS_FILE": "/a"}, want: "objectstore.reread"},
-		{variables: map[string]string{"AWS_PROFILE": "east"}, want: "no access keys"},
-		{variables: map[string]string{"AWS_ROLE_ARN": "a", "AWS_WEB_IDENTITY_TOKEN_FILE": "/t"}, want: "*credentials.IAM"},
-		{config: config.ObjectStore{InstanceRole: true}, want: "*credentials.IAM"},
-		{
-			config:    config.ObjectStore{CredentialsFile: "/a"},
-			variables: map[string]string{"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}, want: "objectstore.reread",
-		},
-	} {
-		s3test.Environment(t, "")
-		t.Setenv("HOME", home)
-		for name, value := range c.variables {
-			t.Setenv(name, value)
-		}
-		p, err := provider(c.config)
-		if got := fmt.Sprintf("%T %v", p, err); !strings.Contains(got, c.want) {
-			t.Errorf("%+v %v: %s", c.config, c.variables, got)
-		}
-	}
-}
-
 // Keys that are renewed in the file are used by the next request.
 func TestCredentialsFile(t *testing.T) {
 	server := s3test.Start(t, "etcd")
 	s3test.Environment(t, "")
 	file := filepath.Join(t.TempDir(), "credentials")
+	etcdtest.OK(t, os.WriteFile(file, []byte("[east]\naws_access_key_id = first\naws_secret_access_key = first\n"), 0o600))
 	p := at(t, "s3://etcd", config.ObjectStore{Endpoint: server.URL, CredentialsFile: file, Profile: "east"})
 	for _, c := range []struct{ secret, want string }{{"old", "secret access key is wrong"}, {s3test.SecretKey, "<nil>"}} {
 		etcdtest.OK(t, os.WriteFile(file, fmt.Appendf(nil, "[east]\naws_access_key_id = %s\naws_secret_access_key = %s\n", s3test.AccessKey, c.secret), 0o600))
 		if _, err := p.List(t.Context()); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v", c.secret, err)
 		}
+	}
+}
+
+// A profile alone leads to the store, with its CA and the keys of its role.
+func TestProfile(t *testing.T) {
+	server := s3test.Start(t, "etcd")
+	store := proxy(t, server.URL, func(http.Header) {})
+	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/" {
+			store.ServeHTTP(w, r)
+			return
+		}
+		fmt.Fprintf(w, "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>%s</AccessKeyId><SecretAccessKey>%s</SecretAccessKey>"+
+			"</Credentials></AssumeRoleResult></AssumeRoleResponse>", s3test.AccessKey, s3test.SecretKey)
+	}))
+	defer secure.Close()
+
+	dir := t.TempDir()
+	ca, file := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "config")
+	etcdtest.OK(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600))
+	etcdtest.OK(t, os.WriteFile(file, fmt.Appendf(nil, "[profile keeper]\nendpoint_url = %s\nca_bundle = %s\nrole_arn = keeper\nsource_profile = person\n"+
+		"[profile person]\naws_access_key_id = person\naws_secret_access_key = other\n", secure.URL, ca), 0o600))
+	s3test.Environment(t, "")
+	t.Setenv("AWS_CONFIG_FILE", file)
+	t.Setenv("AWS_PROFILE", "keeper")
+
+	p := at(t, "s3://etcd", config.ObjectStore{})
+	if got := p.client.EndpointURL().String(); got != secure.URL {
+		t.Fatalf("endpoint %s", got)
+	}
+	put(t, p, "a.db")
+	if got := names(t, p); len(got) != 1 {
+		t.Errorf("objects: %v", got)
 	}
 }

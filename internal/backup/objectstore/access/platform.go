@@ -1,0 +1,73 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+// instanceRole returns the role that backup.s3.instance_role allows: that of the pod or
+// container if it has one, and otherwise that of the machine.
+func (p *profiles) instanceRole() (source, error) {
+	if !p.own.InstanceRole {
+		return nil, nil
+	}
+	return first(p.webIdentityInVariables, container, p.metadataService)
+}
+
+// containerVariable returns the address at which ECS or EKS offers keys to this container.
+func containerVariable() setting {
+	return cmp.Or(variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"))
+}
+
+// container returns the role of this container.
+func container() (source, error) {
+	address := containerVariable()
+	if !address.given() {
+		return nil, nil
+	}
+
+	// The library chooses by the variables, and would prefer this one.
+	if other := variable("AWS_WEB_IDENTITY_TOKEN_FILE"); other.given() {
+		return nil, other.errorf("is in the way of the role of the container: unset it, or use web_identity_token_file in the profile")
+	}
+	return checked(address, platform("")), nil
+}
+
+// metadataService returns the role of this machine.
+func (p *profiles) metadataService() (source, error) {
+	// The library chooses by the variables, and would prefer these.
+	if other := cmp.Or(variable("AWS_WEB_IDENTITY_TOKEN_FILE"), containerVariable()); other.given() {
+		return nil, other.errorf("is in the way of the role of the machine: unset it, or change credential_source")
+	}
+	off := variable("AWS_EC2_METADATA_DISABLED")
+	if disabled, err := off.enabled(); disabled || err != nil {
+		return nil, cmp.Or(err, off.errorf("forbids asking the metadata service for the role of the machine: unset it"))
+	}
+
+	settings := p.chosen.section
+	address := credentials.DefaultIAMRoleEndpoint
+	mode := cmp.Or(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), settings["ec2_metadata_service_endpoint_mode"])
+	if strings.EqualFold(mode.value, "IPv6") {
+		address = "http://[fd00:ec2::254]"
+	}
+	if s := cmp.Or(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"), settings["ec2_metadata_service_endpoint"]); s.given() {
+		if u, err := url.Parse(s.value); err != nil || u.Host == "" {
+			return nil, s.errorf("is not a URL like %s", credentials.DefaultIAMRoleEndpoint)
+		}
+		address = strings.TrimRight(s.value, "/")
+	}
+	return checked(setting{name: "the metadata service"}, platform(address)), nil
+}
+
+// platform asks the metadata service at that address, or without one, the service of containers.
+func platform(address string) source {
+	return func(ctx context.Context, client *http.Client) (credentials.Value, error) {
+		iam := credentials.IAM{Endpoint: address}
+		return iam.RetrieveWithCredContext(&credentials.CredContext{Client: client, Context: ctx})
+	}
+}
