@@ -216,6 +216,7 @@ func TestRefusals(t *testing.T) {
 		{setup{credentials: "[" + secret}, "credentials:1: expected"},
 		{setup{credentials: keys + "aws_secret_access_key = b"}, "credentials:4: this setting has another value"},
 		{setup{credentials: strings.Replace(keys, secret, "“"+secret+"”", 1)}, "credentials:3: aws_secret_access_key has a curly quote"},
+		{setup{credentials: head + pair("\uff41")}, "credentials:2: aws_access_key_id has a character that is not ASCII"},
 		{setup{credentials: head + "aws_access_key_id = a", config: head + "aws_secret_access_key = " + secret}, "credentials:2: aws_access_key_id needs aws_secret"},
 
 		{setup{config: role}, "config:2: role_arn needs source_profile"},

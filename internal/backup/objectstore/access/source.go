@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
@@ -188,6 +190,9 @@ func fixed(id, secret, token setting) (source, error) {
 		if pasted.MatchString(s.value) {
 			return nil, s.errorf("has a curly quote or an invisible character: remove it")
 		}
+	}
+	if strings.ContainsFunc(id.value, func(c rune) bool { return c > unicode.MaxASCII }) { // it is sent in a header
+		return nil, id.errorf("has a character that is not ASCII, such as a full-width letter")
 	}
 
 	return func(context.Context, *http.Client) (credentials.Value, error) {
