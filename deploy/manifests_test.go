@@ -256,6 +256,19 @@ func TestChartKeepsHistory(t *testing.T) {
 	}
 }
 
+// A job that hangs ends, because the CronJob starts no other one before.
+func TestBackupJobHasDeadline(t *testing.T) {
+	for value, want := range map[string]string{"backup.keep=1": "7200", "backup.activeDeadlineSeconds=null": "7200", "backup.activeDeadlineSeconds=600": "600"} {
+		job := objects(t, template(t, "backup.yaml", "preset=kubeadm", "backup.enabled=true", value))["CronJob"]
+		if got := fmt.Sprint(in[object](t, job, "spec", "jobTemplate", "spec")["activeDeadlineSeconds"]); got != want {
+			t.Errorf("%s: %s seconds, want %s", value, got, want)
+		}
+	}
+	if _, err := templated(t, "", "preset=kubeadm", "backup.activeDeadlineSeconds=0"); err == nil || !strings.Contains(err.Error(), "activeDeadlineSeconds") {
+		t.Errorf("no time at all: %v", err)
+	}
+}
+
 // With an object store, the job and the monitor have the access keys, and no backup stays
 // on the node.
 func TestChartBacksUpToObjectStore(t *testing.T) {

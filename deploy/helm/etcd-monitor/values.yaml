@@ -43,6 +43,8 @@ backup:
   enabled: false
   schedule: "17 1 * * *"
   keep: 14 # backups per cluster
+  # A job that takes longer, with all its attempts, is stopped, so that the next one can start.
+  activeDeadlineSeconds: 7200
   # Count what each backup holds, print it in the log of the job, and push it to
   # config.benchmark.pushgateway.url for the dashboard and EtcdDatabaseResourceLarge.
   census: false

@@ -20,6 +20,8 @@ spec:
   startingDeadlineSeconds: 3600
   jobTemplate:
     spec:
+      # A job that hangs would keep all later ones from starting.
+      activeDeadlineSeconds: {{ .Values.backup.activeDeadlineSeconds | default 7200 | int }}
       backoffLimit: 2
       # Exit code 3: the backup was saved, but there was not enough space to test it.
       # Another one would not be tested either.
