@@ -127,7 +127,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 	}
 	removed, err := snapshot.Keep(ctx, at, r, s.keep, o.Notice)
 	for _, name := range removed {
-		o.Notice("removed " + at.Path(name))
+		o.Notice(snapshot.Removed(at, name))
 	}
 	return r, err
 }
@@ -141,6 +141,9 @@ func (s *snapshotSave) place(c config.Cluster) (at backup.Place, name string, na
 	if config.IsObjectAddress(s.file) {
 		if named = !strings.HasSuffix(s.file, snapshot.Extension); named {
 			s.file = strings.TrimSuffix(s.file, "/") + "/" + name
+		}
+		if err := objectstore.CheckTarget(s.file); err != nil {
+			return nil, "", false, usageError{err}
 		}
 		at, name, err = objectstore.Of(s.file, c.Backups.Store)
 		return at, name, named, err

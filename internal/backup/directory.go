@@ -112,6 +112,15 @@ func (d Directory) matches() ([]string, error) {
 	return all, nil
 }
 
+// Stat implements [Place].
+func (d Directory) Stat(_ context.Context, name string) (File, error) {
+	info, err := os.Stat(d.Path(name))
+	if err != nil {
+		return File{}, err
+	}
+	return File{Name: name, Size: info.Size(), Time: info.ModTime().UTC()}, nil
+}
+
 // Open implements [Place].
 func (d Directory) Open(_ context.Context, name string) (Content, error) {
 	return os.Open(d.Path(name))

@@ -16,6 +16,8 @@ type Place interface {
 	// List returns the files, sorted by name, backups and their records alike. Hidden
 	// files are left out, except for the records in an object store. A place that does not exist is empty.
 	List(ctx context.Context) ([]File, error)
+	// Stat describes a file without listing others. The error is fs.ErrNotExist if there is none.
+	Stat(ctx context.Context, name string) (File, error)
 	// Open opens a file. The error is fs.ErrNotExist if there is none.
 	Open(ctx context.Context, name string) (Content, error)
 	// Put stores a file of size bytes, and replaces one of that name. Nobody ever sees

@@ -3,7 +3,9 @@ package objectstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 
 	"github.com/minio/minio-go/v7"
 
@@ -13,15 +15,15 @@ import (
 const (
 	firstBlock = 64 << 10 // bytes; enough for a record, or to see what a file is
 	nextBlock  = 8 << 20  // so that a database takes few requests
+
+	// maxStalls is how often the store may stall within one block, whatever it sends between.
+	maxStalls = 2
 )
 
 // content reads an object in blocks, so that small reads at many positions, as of an
 // archive, need few requests.
 type content struct {
-	ctx   context.Context
-	place *Place
-	name  string
-	tag   string // of the object at the first request; another one means other content
+	object
 
 	block []byte // the last one that was read
 	start int64  // of block, in bytes
@@ -30,9 +32,9 @@ type content struct {
 
 // Open implements [backup.Place].
 func (p *Place) Open(ctx context.Context, name string) (backup.Content, error) {
-	c := &content{ctx: ctx, place: p, name: name}
+	c := &content{object: p.object(ctx, name)}
 	if text := p.records.get(name); text != "" {
-		c.block = []byte(text)
+		c.block, c.size = []byte(text), int64(len(text))
 		return c, nil
 	}
 	if err := c.load(0, firstBlock); err != nil {
@@ -44,35 +46,89 @@ func (p *Place) Open(ctx context.Context, name string) (backup.Content, error) {
 	return c, nil
 }
 
-// load reads the block at a position. It is empty after the end of the object.
+// Stat implements [backup.Place]. It asks for the first byte, because the answer to HEAD has no
+// body: a wrong secret, a missing bucket and an archived object would have no reason.
+func (p *Place) Stat(ctx context.Context, name string) (backup.File, error) {
+	o := p.object(ctx, name)
+	defer o.hangUp()
+	if err := o.request(0, 1); err != nil {
+		return backup.File{}, p.explain("read", name, err)
+	}
+
+	if o.size == unknown {
+		info, err := p.client.StatObject(ctx, p.bucket, p.root+name, minio.StatObjectOptions{})
+		if err != nil {
+			return backup.File{}, p.explain("read", name, err)
+		}
+		if o.size = info.Size; o.size < 0 {
+			return backup.File{}, p.explain("read", name, errors.New("the store does not say how large the object is"))
+		}
+	}
+	return backup.File{Name: name, Size: o.size, Time: o.modified}, nil
+}
+
+// load reads the block at a position. It is empty after the end of the object. If the
+// connection breaks, it continues where it was.
 func (c *content) load(at int64, size int) error {
-	var o minio.GetObjectOptions
-	err := o.SetRange(at, at+int64(size)-1)
-	if err == nil && c.tag != "" {
-		err = o.SetMatchETag(c.tag)
+	c.block, c.start = c.block[:0], at
+	failures, stalls := 0, 0
+	for {
+		position, missing := at+int64(len(c.block)), int64(size-len(c.block))
+		if c.size != unknown {
+			missing = min(missing, c.size-position)
+		}
+		if missing <= 0 {
+			return nil
+		}
+
+		if !c.reaches(position) {
+			if err := c.request(position, missing); err != nil { // the client has repeated it already
+				return c.place.explain("read", c.name, err)
+			}
+			if c.body == nil {
+				return nil
+			}
+		}
+
+		n, err := c.receive(position, missing)
+		if err == nil {
+			continue
+		}
+		c.hangUp()
+		if failures++; n > 0 {
+			failures = 1
+		}
+		if e, ok := errors.AsType[brokenError](err); ok && e.stalled {
+			stalls++
+		}
+		if failures == attempts || stalls == maxStalls || pause(c.ctx, failures) != nil {
+			return c.place.explain("read", c.name, err)
+		}
 	}
-	if err != nil {
-		return err
+}
+
+// receive appends at most limit bytes from a position to the block, and returns their number.
+func (c *content) receive(position, limit int64) (int, error) {
+	if c.end != unknown {
+		limit = max(0, min(limit, c.end-position))
 	}
-	core := minio.Core{Client: c.place.client}
-	body, info, _, err := core.GetObject(c.ctx, c.place.bucket, c.place.root+c.name, o)
-	if minio.ToErrorResponse(err).Code == minio.InvalidRange {
-		c.block, c.start = nil, at
-		return nil
-	}
-	if err != nil {
-		return c.place.explain("read", c.name, err)
-	}
-	c.tag = info.ETag
-	c.block, err = io.ReadAll(body)
-	c.start = at
-	return c.place.explain("read", c.name, errors.Join(err, body.Close()))
+	had := len(c.block)
+	c.block = slices.Grow(c.block, int(limit))
+	n, err := c.read(c.block[had:had+int(limit)], position)
+	c.block = c.block[:had+n]
+	return n, err
 }
 
 func (c *content) ReadAt(p []byte, at int64) (int, error) {
+	if at < 0 {
+		return 0, fmt.Errorf("read %s at position %d", c.place.Path(c.name), at)
+	}
 	n := 0
 	for n < len(p) {
 		position := at + int64(n)
+		if c.size != unknown && position >= c.size {
+			return n, io.EOF
+		}
 		if end := c.start + int64(len(c.block)); position < c.start || position >= end {
 			size := firstBlock
 			if position == end { // it is read from the beginning to the end
@@ -99,4 +155,7 @@ func (c *content) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (c *content) Close() error { return nil }
+func (c *content) Close() error {
+	c.hangUp()
+	return nil
+}

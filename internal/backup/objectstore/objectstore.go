@@ -8,11 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 
@@ -31,7 +31,8 @@ type Place struct {
 	root    string // prefix of all names; empty, or ends with a slash
 	pattern string // relative to root; empty means everything
 
-	records records
+	records   records
+	versioned atomic.Bool // see KeepsVersions
 }
 
 // At returns the place with an address like s3://bucket/prefix or s3://bucket/prefix/east-*.
@@ -63,13 +64,6 @@ func Find(place string, c config.ObjectStore) (backup.Place, error) {
 	return backup.At(place), nil
 }
 
-// Of returns the place of an object, and its name there.
-func Of(address string, c config.ObjectStore) (*Place, string, error) {
-	i := strings.LastIndex(address, "/")
-	p, err := At(address[:i+1], c)
-	return p, address[i+1:], err
-}
-
 // Path implements [backup.Place].
 func (p *Place) Path(name string) string { return "s3://" + p.bucket + "/" + p.root + name }
 
@@ -99,11 +93,14 @@ func (p *Place) List(ctx context.Context) ([]backup.File, error) {
 // list returns the objects of the place whose names begin with literal, and notes their tags.
 func (p *Place) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
 	var files []backup.File
-	for o := range p.client.ListObjectsIter(ctx, p.bucket, minio.ListObjectsOptions{Prefix: p.root + literal, Recursive: true}) {
+	for o := range p.client.ListObjectsIter(observe(ctx, pages()), p.bucket, minio.ListObjectsOptions{Prefix: p.root + literal, Recursive: true}) {
 		if o.Err != nil {
 			return nil, p.explain("list", literal, o.Err)
 		}
-		name := strings.TrimPrefix(o.Key, p.root)
+		name, below := strings.CutPrefix(o.Key, p.root)
+		if _, repeated := tags[name]; repeated || !below || name == "" { // the last is the marker of a directory
+			continue
+		}
 		included, named, err := match(p.pattern, name)
 		switch {
 		case err != nil:
@@ -129,7 +126,8 @@ func match(pattern, name string) (included, named bool, err error) {
 	if pattern == "" {
 		return true, false, nil
 	}
-	for ; above != "."; above = path.Dir(above) {
+	// A key is no path: it may begin with a slash, or have two in a row.
+	for ; above != ""; above = above[:max(0, strings.LastIndex(above, "/"))] {
 		if ok, err := matches(pattern, above); ok || err != nil {
 			return ok, !record && above == name && strings.Trim(path.Base(pattern), "*") != "", err
 		}
@@ -149,18 +147,4 @@ func matches(pattern, name string) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-// Put implements [backup.Place]. The store shows an object only when it is complete.
-func (p *Place) Put(ctx context.Context, name string, r io.Reader, size int64) error {
-	p.records.changed(name)
-	// The store compares the MD5 of each part, which all of them can, unlike newer checksums.
-	_, err := p.client.PutObject(ctx, p.bucket, p.root+name, r, size, minio.PutObjectOptions{SendContentMd5: true})
-	return p.explain("write", name, err)
-}
-
-// Remove implements [backup.Place].
-func (p *Place) Remove(ctx context.Context, name string) error {
-	p.records.changed(name)
-	return p.explain("remove", name, p.client.RemoveObject(ctx, p.bucket, p.root+name, minio.RemoveObjectOptions{}))
 }

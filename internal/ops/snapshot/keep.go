@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +40,7 @@ func prefix(cluster string) string {
 func Keep(ctx context.Context, at backup.Place, latest backup.Record, count int, notice func(string)) ([]string, error) {
 	files, err := at.List(ctx)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("no old backup was removed: %w", err)
 	}
 	var ours []backup.Found
 	others := 0
@@ -48,6 +50,10 @@ func Keep(ctx context.Context, at backup.Place, latest backup.Record, count int,
 		}
 		r, err := backup.ReadRecord(ctx, at, f)
 		switch {
+		case unreachable(ctx, err):
+			return nil, fmt.Errorf("no old backup was removed: %w", err)
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
 		case err != nil || r.Cluster != latest.Cluster: // not ours, or changed since
 		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
 			others++
@@ -97,12 +103,33 @@ func remove(ctx context.Context, at backup.Place, ours []backup.Found, count int
 		case f.Record.Revision == 0:
 			notice(f.Name + " was not removed, because its revision is unknown, and so whether it is from the same cluster: check it with ctl snapshot check, or remove it yourself")
 		default:
-			if err := backup.Remove(ctx, at, f.Name); err != nil {
-				errs = append(errs, fmt.Errorf("remove an old backup: %w", err))
+			err := backup.Remove(ctx, at, f.Name)
+			if err == nil {
+				removed = append(removed, f.Name)
 				continue
 			}
-			removed = append(removed, f.Name)
+			errs = append(errs, fmt.Errorf("remove an old backup: %w", err))
+			if unreachable(ctx, err) {
+				return removed, errors.Join(errs...)
+			}
 		}
 	}
 	return removed, errors.Join(errs...)
+}
+
+// unreachable reports whether an error would come again for every further backup, each time
+// after a long wait.
+func unreachable(ctx context.Context, err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	_, local := errors.AsType[*fs.PathError](err) // its Errno has the methods of a net.Error
+	return network && !local || err != nil && ctx.Err() != nil
+}
+
+// Removed returns what to tell the user about a backup that [Keep] has removed.
+func Removed(at backup.Place, name string) string {
+	text := "removed " + at.Path(name)
+	if store, ok := at.(interface{ KeepsVersions() bool }); ok && store.KeepsVersions() {
+		text += ", but nothing was freed: the bucket keeps it as an old version, until its lock ends, if any, and a lifecycle rule for noncurrent versions deletes it"
+	}
+	return text
 }

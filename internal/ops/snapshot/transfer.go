@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 )
@@ -46,47 +46,74 @@ func reachable(ctx context.Context, at backup.Place, name string) error {
 	if err == nil {
 		return f.Close()
 	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, backup.ErrArchived) {
 		return nil
 	}
 	return err
 }
 
 // Download copies a backup and its record to a directory, and returns the path of the copy.
-// It does not replace a file. minFree is as in [Options].
+// It does not replace a file, and leaves none if it fails. minFree is as in [Options].
 func Download(ctx context.Context, at backup.Place, name, directory string, minFree int64) (string, error) {
-	files, err := at.List(ctx)
-	if err != nil {
-		return "", err
-	}
-	i := slices.IndexFunc(files, func(f backup.File) bool { return f.Name == name })
-	if i < 0 {
+	f, err := at.Stat(ctx, name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("there is no backup %s", name)
+	case errors.Is(err, fs.ErrPermission): // that is all that a store tells access keys which may not list
+		return "", fmt.Errorf("the backup may not be read, or does not exist: %w", err)
+	case err != nil:
+		return "", err
 	}
+
 	file := filepath.Join(directory, path.Base(name))
-	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(file); err == nil {
 		return "", fmt.Errorf("%s exists already: use this file, or remove it", file)
-	}
-	if err := room(directory, files[i].Size, minFree); err != nil {
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	if err := transfer(ctx, at, files[i], directory); err != nil {
+	if err := room(directory, f.Size, minFree); err != nil {
 		return "", err
 	}
-	if err := os.Chtimes(file, files[i].Time, files[i].Time); err != nil { // the time of the backup, if there is no record
+	if err := transfer(ctx, at, f, file); err != nil {
 		return "", err
 	}
-	return file, backup.CopyRecord(ctx, at, name, file)
+
+	err = os.Chtimes(file, f.Time, f.Time) // the time of the backup, if there is no record
+	if err == nil {
+		err = backup.CopyRecord(ctx, at, name, file)
+	}
+	if err != nil { // the next attempt would refuse to replace the file
+		return "", errors.Join(err, os.Remove(file))
+	}
+	return file, nil
 }
 
-func transfer(ctx context.Context, from backup.Place, f backup.File, directory string) error {
+func transfer(ctx context.Context, from backup.Place, f backup.File, file string) error {
 	content, err := from.Open(ctx, f.Name)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = content.Close() }()
-	to, local := backup.Of(filepath.Join(directory, path.Base(f.Name)))
-	return to.Put(ctx, local, content, f.Size)
+	to, local := backup.Of(file)
+	return to.Put(ctx, local, &sized{Reader: content, size: f.Size}, f.Size)
+}
+
+// sized fails instead of reading more than the size that there is room for, or less.
+type sized struct {
+	io.Reader
+
+	size, read int64
+}
+
+func (s *sized) Read(p []byte) (int, error) {
+	n, err := s.Reader.Read(p)
+	switch s.read += int64(n); {
+	case s.read > s.size:
+		return 0, fmt.Errorf("the store sends more than the %d bytes of the object: it was replaced meanwhile, or the store unpacks it", s.size)
+	case s.read < s.size && errors.Is(err, io.EOF):
+		return n, fmt.Errorf("the download is incomplete: the store has sent %d of the %d bytes of the object, which may have been replaced meanwhile", s.read, s.size)
+	}
+	return n, err
 }
 
 // Workplace returns a temporary directory below work, by default below that of temporary

@@ -1,0 +1,46 @@
+package objectstore
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Of returns the place of an object, and its name there. The address is taken literally: a key
+// may contain the characters of patterns, begin with a slash, or have two in a row.
+func Of(address string, c config.ObjectStore) (*Place, string, error) {
+	scheme, rest, _ := strings.Cut(address, "://")
+	bucket, key, _ := strings.Cut(rest, "/")
+	p, err := At(scheme+"://"+bucket, c)
+	if err != nil {
+		return nil, "", err
+	}
+
+	root, name := path.Split(key)
+	if name == "" || name == "." || name == ".." {
+		return nil, "", fmt.Errorf("%s is a directory: expected the address of a backup, such as s3://bucket/prefix/name.db", config.Quote(address))
+	}
+	p.root = root
+	return p, name, nil
+}
+
+// CheckTarget returns an error if a new backup should not have that address, because it would
+// not be where its owner looks for it.
+func CheckTarget(address string) error {
+	_, key, err := config.ParseObjectAddress(address)
+	if err != nil {
+		return err
+	}
+
+	directory, _ := path.Split(key)
+	if strings.ContainsAny(directory, "*?") {
+		return fmt.Errorf("%s contains a pattern: name the directory for the backup", config.Quote(address))
+	}
+	if slices.ContainsFunc(strings.Split(directory, "/"), func(name string) bool { return name == "." || name == ".." }) {
+		return fmt.Errorf("%s contains . or .. as a directory, which some stores resolve and others keep: leave it out", config.Quote(address))
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+package objectstore
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// maxPages ends a list that has ever new pages. Each has up to 1000 objects.
+const maxPages = 10_000
+
+// pages returns the observer of one list. The client would follow the pages for ever, and take
+// any document, such as the login page of a proxy, for an empty list.
+func pages() observer {
+	seen := map[string]bool{} // by continuation token
+	return func(request *http.Request, answer *http.Response, body []byte) error {
+		query := request.URL.Query()
+		if !query.Has("list-type") || answer.StatusCode != http.StatusOK {
+			return nil
+		}
+
+		token := query.Get("continuation-token")
+		switch {
+		case !strings.HasPrefix(rootElement(body), "List"):
+			return errors.New("the answer is not a list of objects: is the endpoint that of an S3-compatible store?")
+		case seen[token]:
+			return errors.New("the list does not end, because the store repeats a continuation token")
+		case len(seen) == maxPages:
+			return fmt.Errorf("the list does not end after %d pages: name the directory of the backups", maxPages)
+		}
+		seen[token] = true
+		return nil
+	}
+}
+
+// rootElement returns the name of the first element of an XML document, or "" if it has none.
+func rootElement(document []byte) string {
+	decoder := xml.NewDecoder(bytes.NewReader(document))
+	for {
+		token, err := decoder.Token()
+		if err != nil {
+			return ""
+		}
+		if element, ok := token.(xml.StartElement); ok {
+			return element.Name.Local
+		}
+	}
+}

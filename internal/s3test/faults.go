@@ -1,0 +1,82 @@
+package s3test
+
+import (
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+)
+
+// A fault is a way in which a store fails a request.
+type fault struct {
+	name string
+	// reason matches what a run must say if the fault makes it fail.
+	reason string
+	// passing: a run must succeed if the fault happens only once.
+	passing bool
+	answer  func(w http.ResponseWriter, r *http.Request, store http.Handler)
+}
+
+const (
+	brokeReason   = `connection broke|connection reset|broken pipe|closed (idle|network) connection`
+	stalledReason = `neither sent nor accepted anything`
+)
+
+var faults = []fault{
+	{"refused", brokeReason, true, func(http.ResponseWriter, *http.Request, http.Handler) {
+		panic(http.ErrAbortHandler)
+	}},
+	{"busy", `SlowDown`, true, func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		Fail(w, http.StatusServiceUnavailable, "SlowDown", "send fewer requests")
+	}},
+	{"denied", `access keys do not allow`, false, func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		Fail(w, http.StatusForbidden, "AccessDenied", "denied")
+	}},
+	{"stalled in the request", stalledReason, true, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+		_, _ = io.CopyN(io.Discard, r.Body, 100)
+		<-r.Context().Done()
+		panic(http.ErrAbortHandler)
+	}},
+	{"stalled in the answer", stalledReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answerHalf(w, r, store)
+		<-r.Context().Done()
+		panic(http.ErrAbortHandler)
+	}},
+	{"cut off", brokeReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answerHalf(w, r, store)
+		panic(http.ErrAbortHandler)
+	}},
+	{"length too small", brokeReason + `|incomplete`, false, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answer := record(r, store)
+		half := answer.Body.Bytes()[:answer.Body.Len()/2]
+		send(w, answer, len(half), half)
+	}},
+	{"length too large", brokeReason, true, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		answer := record(r, store)
+		send(w, answer, answer.Body.Len()+100, answer.Body.Bytes())
+	}},
+}
+
+func record(r *http.Request, store http.Handler) *httptest.ResponseRecorder {
+	answer := httptest.NewRecorder()
+	store.ServeHTTP(answer, r)
+	return answer
+}
+
+// answerHalf carries out a request and sends half of the body, or nothing if there is none.
+func answerHalf(w http.ResponseWriter, r *http.Request, store http.Handler) {
+	if answer := record(r, store); answer.Body.Len() > 0 {
+		send(w, answer, answer.Body.Len(), answer.Body.Bytes()[:answer.Body.Len()/2])
+	}
+}
+
+func send(w http.ResponseWriter, answer *httptest.ResponseRecorder, length int, body []byte) {
+	maps.Copy(w.Header(), answer.Header())
+	w.Header().Set("Content-Length", strconv.Itoa(length))
+	w.WriteHeader(answer.Code)
+	_, _ = w.Write(body) // the client may have given up
+	_ = http.NewResponseController(w).Flush()
+}
