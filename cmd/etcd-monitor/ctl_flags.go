@@ -79,15 +79,14 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	cmd.Flag("insecure-skip-tls-verify", "Do not verify etcd's certificate.").BoolVar(&t.skipVerify)
 	cmd.Flag("dial-timeout", "Timeout for establishing a connection.").DurationVar(&t.dialTimeout)
 	cmd.Flag("command-timeout", "Timeout of cas and snapshot save. Other commands accept it for compatibility with etcdctl, and ignore it.").DurationVar(&t.commandTimeout)
-	cmd.Flag("write-out", "Output format: simple or json. The other formats of etcdctl mean simple.").Short('w').PlaceHolder("simple").EnumVar(&t.output, "simple", "json", "table", "fields", "protobuf")
+	cmd.Flag("write-out", "Output format: simple or json. The other formats of etcdctl mean simple, unless etcdctl supports them for this command.").Short('w').PlaceHolder("simple").EnumVar(&t.output, "simple", "json", "table", "fields", "protobuf")
 	cmd.Flag("insecure-transport", "").Hidden().BoolVar(&t.insecure)
 	cmd.Flag("auth-jwt-token", "").Hidden().StringVar(&t.token)
 	cmd.Flag("discovery-srv", "").Hidden().Short('d').StringVar(&t.domain)
 	cmd.Flag("discovery-srv-name", "").Hidden().StringVar(&t.service)
 	cmd.Flag("insecure-discovery", "").Hidden().BoolVar(&t.discoverInsecure)
-	for _, name := range []string{"debug", "hex"} { // these and the next ones make no difference here
-		cmd.Flag(name, "").Hidden().Bool()
-	}
+	cmd.Flag("hex", "").Hidden().BoolVar(&t.hex)
+	cmd.Flag("debug", "").Hidden().Bool() // this and the next ones make no difference here
 	for _, name := range []string{"keepalive-time", "keepalive-timeout", "max-recv-bytes", "max-request-bytes"} {
 		cmd.Flag(name, "").Hidden().String()
 	}

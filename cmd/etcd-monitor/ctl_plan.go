@@ -67,18 +67,17 @@ func (f *changeFlags) change(ctx context.Context, o ops.Operation, stdout, stder
 	return f.carryOut(ctx, c, o, p, stdout, stderr)
 }
 
-// outcome is the output in JSON.
-type outcome struct {
-	Plan   ops.Plan    `json:"plan"`
-	Result *ops.Result `json:"result"` // null if nothing was done
-}
-
 var errNotConfirmed = errors.New("nothing was changed; use --yes to skip the confirmation")
 
 func (f *changeFlags) carryOut(ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, stdout, stderr io.Writer) error {
 	asJSON := f.target.output == "json"
+	text := stdout
+	if f.target.output == "protobuf" && ops.HasResponse(o) {
+		text = stderr // the message must be the only output
+	}
+
 	if !asJSON {
-		if err := printPlan(stdout, &p); err != nil {
+		if err := printPlan(text, &p); err != nil {
 			return fmt.Errorf("standard output: %w", err)
 		}
 	}
@@ -88,6 +87,7 @@ func (f *changeFlags) carryOut(ctx context.Context, c *ops.Cluster, o ops.Operat
 			return fmt.Errorf("standard error: %w", err)
 		}
 	}
+
 	var result *ops.Result
 	var err error
 	switch {
@@ -99,7 +99,7 @@ func (f *changeFlags) carryOut(ctx context.Context, c *ops.Cluster, o ops.Operat
 	default:
 		note := func(ops.Result) {}
 		if !asJSON {
-			note = stepsTo(stdout)
+			note = stepsTo(text)
 		}
 		var r ops.Result
 		r, err = c.Run(ctx, o, p, note)
@@ -108,13 +108,18 @@ func (f *changeFlags) carryOut(ctx context.Context, c *ops.Cluster, o ops.Operat
 			err = errors.New(r.Error)
 		}
 	}
+
+	var response *ops.Response
+	if err == nil && !f.dryRun {
+		response = c.Response(o, p, result)
+	}
 	if asJSON {
-		return errors.Join(err, printJSON(stdout, outcome{p, result}))
+		return errors.Join(err, printJSON(stdout, outcome{p, result}.withResponse(response, f.target.hex)))
 	}
 	if result != nil && err == nil {
-		printResult(stdout, result)
+		printResult(text, result)
 	}
-	return err
+	return errors.Join(err, printResponse(stdout, f.target.output, response))
 }
 
 // printJSON prints a value as JSON for people and programs.

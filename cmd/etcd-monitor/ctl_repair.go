@@ -111,6 +111,12 @@ func printSteps(steps []ops.ByHand) string {
 	return b.String()
 }
 
+// unlocked is the output of unlock in JSON.
+type unlocked struct {
+	Holders  []ops.Holder `json:"holders"`
+	Released bool         `json:"released"`
+}
+
 func unlock(cmd *kingpin.CmdClause, t *target) action {
 	change := addChange(cmd, t)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
@@ -123,22 +129,34 @@ func unlock(cmd *kingpin.CmdClause, t *target) action {
 		if err != nil {
 			return err
 		}
-		for _, h := range holders {
-			_, _ = fmt.Fprintf(stdout, "The lock is held by %s.\n", h)
-		}
-		switch {
-		case len(holders) == 0:
-			_, err = fmt.Fprintln(stdout, "The cluster is not locked.")
-			return err
-		case change.dryRun:
-			return nil
-		case !change.yes && !t.confirmed(stderr):
-			return errNotConfirmed
-		}
-		if err := c.Unlock(ctx, holders); err != nil {
+
+		if t.output != "json" {
+			_, err := change.release(ctx, c, holders, stdout, stderr)
 			return err
 		}
-		_, err = fmt.Fprintln(stdout, "The lock was released.")
-		return err
+		released, err := change.release(ctx, c, holders, stderr, stderr)
+		return errors.Join(err, printJSON(stdout, unlocked{append([]ops.Holder{}, holders...), released}))
 	}
+}
+
+// release prints the holders of the lock to text, and releases it if that is confirmed.
+func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops.Holder, text, stderr io.Writer) (released bool, err error) {
+	for _, h := range holders {
+		_, _ = fmt.Fprintf(text, "The lock is held by %s.\n", h)
+	}
+	switch {
+	case len(holders) == 0:
+		_, err = fmt.Fprintln(text, "The cluster is not locked.")
+		return false, err
+	case f.dryRun:
+		return false, nil
+	case !f.yes && !f.target.confirmed(stderr):
+		return false, errNotConfirmed
+	}
+
+	if err := c.Unlock(ctx, holders); err != nil {
+		return false, err
+	}
+	_, err = fmt.Fprintln(text, "The lock was released.")
+	return true, err
 }

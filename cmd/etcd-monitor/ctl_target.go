@@ -33,8 +33,9 @@ type target struct {
 	dialTimeout           time.Duration
 	// commandTimeout limits the duration of a command; 0 if it was not set.
 	commandTimeout time.Duration
-	// output is the output format. Anything but json is the same as simple.
+	// output is the output format. A command that lacks it prints simple.
 	output string
+	hex    bool // JSON has the IDs of members in hexadecimal
 
 	stdin  io.Reader       // nil if the command must not read it
 	fixed  *config.Cluster // the cluster of a batch, which replaces the settings above

@@ -25,11 +25,7 @@ func (AllowDowngrade) Name() string { return "enable downgrade" }
 // Plan implements Operation.
 func (o AllowDowngrade) Plan(f Facts) Plan {
 	p := newPlan(o, &f)
-	to, ok := cluster.ParseRelease(o.To)
-	if !ok {
-		to, ok = cluster.ParseRelease(o.To + ".0")
-	}
-	to = to.Minor()
+	to, ok := o.release()
 	if !ok {
 		p.refuse(fmt.Errorf("%q is not a version such as 3.5", o.To))
 	} else if len(p.Refusals) == 0 {
@@ -47,6 +43,15 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. With the last one, the downgrade ends by itself.", minor(to)))
 	p.advise("Until then, no newer member can join. To take it back: ctl downgrade cancel")
 	return p
+}
+
+// release returns the minor version to downgrade to, and false if To is not a version.
+func (o AllowDowngrade) release() (cluster.Release, bool) {
+	to, ok := cluster.ParseRelease(o.To)
+	if !ok {
+		to, ok = cluster.ParseRelease(o.To + ".0")
+	}
+	return to.Minor(), ok
 }
 
 // minor returns the minor version of a release, such as "3.5".

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -71,5 +72,42 @@ func jsonType(t reflect.Type) string {
 		return "object"
 	default:
 		return "number"
+	}
+}
+
+// AddPrinted adds the fields in a JSON text with their types, named as by AddJSON. It suits
+// output that has no Go type here. Fields that the offer has already are left as they are, with
+// everything below them. null has no type, and is left out.
+func (o Offer) AddPrinted(name string, text []byte) error {
+	var value any
+	if err := json.Unmarshal(text, &value); err != nil {
+		return err
+	}
+
+	if _, isMap := o[name+".*"]; isMap {
+		return nil // the keys are data
+	}
+	if object, ok := value.(map[string]any); ok {
+		maps.DeleteFunc(object, func(field string, _ any) bool { return o[name+"."+field] != "" })
+	}
+	o.addPrinted(name, value)
+	return nil
+}
+
+func (o Offer) addPrinted(name string, value any) {
+	if value == nil {
+		return
+	}
+	o.Add(name, jsonType(reflect.TypeOf(value)))
+
+	switch value := value.(type) {
+	case []any:
+		for _, element := range value {
+			o.addPrinted(name+"[]", element)
+		}
+	case map[string]any:
+		for field, element := range value {
+			o.addPrinted(name+"."+field, element)
+		}
 	}
 }

@@ -1,0 +1,229 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/promise"
+)
+
+// jsonCommand is a command of ctl that prints JSON, with an example of its use.
+type jsonCommand struct {
+	name, args string
+	// ours has the type of our own fields, so that those are promised too which the example
+	// does not print. The fields of etcdctl are taken from the output.
+	ours    any
+	stdin   string
+	endless bool // it runs until it is stopped
+	code    int  // its exit code
+}
+
+// savedRecord is what snapshot save and snapshot check print.
+type savedRecord struct {
+	File string `json:"file"`
+	backup.Record
+}
+
+// jsonCommands run in this order, on a cluster with the member m0 and the learner m1. Words
+// that begin with $ are replaced.
+var jsonCommands = []jsonCommand{
+	{name: "lease grant", args: "600"},
+	{name: "put", args: "/a/k 1 --lease=$LEASE"},
+	{name: "put", args: "/a/k 2 --lease=$LEASE --prev-kv"},
+	{name: "get", args: "/a/k"},
+	{name: "watch", args: "/a/k --rev=1", endless: true},
+	{name: "lease list"},
+	{name: "lease timetolive", args: "$LEASE --keys"},
+	{name: "lease keep-alive", args: "$LEASE --once"},
+	{name: "txn", stdin: "\nget /a/k\nput /a/t 1\n\n\n"},
+	{name: "del", args: "/a/t --prev-kv"},
+	{name: "lease revoke", args: "$LEASE"},
+	{name: "lock", args: "/lock", endless: true},
+	{name: "elect", args: "/election me", endless: true},
+	{name: "cas", args: "--absent /a/c 1", ours: ops.Swapped{}},
+	{name: "batch", stdin: "get /a/c\n", ours: batchLine{}},
+
+	{name: "role add", args: "r"},
+	{name: "role grant-permission", args: "r readwrite /a/ --prefix"},
+	{name: "role get", args: "r"},
+	{name: "role list"},
+	{name: "user add", args: "u --no-password"},
+	{name: "user add", args: "p:secret"},
+	{name: "user passwd", args: "p --interactive=false", stdin: "other\n"},
+	{name: "user grant-role", args: "u r"},
+	{name: "user get", args: "u"},
+	{name: "user list"},
+	{name: "user revoke-role", args: "u r"},
+	{name: "user delete", args: "u"},
+	{name: "role revoke-permission", args: "r /a/ --prefix"},
+	{name: "role delete", args: "r"},
+	{name: "auth status"},
+
+	{name: "alarm list"},
+	{name: "alarm disarm"},
+	{name: "endpoint health"},
+	{name: "endpoint status"},
+	{name: "endpoint hashkv"},
+
+	{name: "snapshot save", args: "$FILE", ours: savedRecord{}},
+	{name: "snapshot check", args: "$FILE", ours: savedRecord{}},
+	{name: "snapshot status", args: "$FILE", ours: snapshot.Status{}},
+	{name: "snapshot restore", args: "$FILE", ours: map[string]string{}},
+	{name: "census", args: "$FILE", ours: census.Census{}},
+
+	{name: "compaction", args: "--dry-run", ours: outcome{}},
+	{name: "defrag", args: "--dry-run --allow-outage", ours: outcome{}},
+	{name: "repair nospace", args: "--dry-run --allow-outage", ours: outcome{}},
+	{name: "repair quorum", ours: ops.Recovery{}, code: exitFailed}, // the cluster has one
+	{name: "unlock", ours: unlocked{}},
+
+	{name: "member list"},
+	{name: "member update", args: "$M1 --peer-urls=$PEER1,http://127.0.0.1:1", ours: outcome{}},
+	{name: "member update", args: "$M1 --peer-urls=$PEER1", ours: outcome{}},
+	{name: "member promote", args: "$M1 --yes", ours: outcome{}},
+	{name: "move-leader", args: "$M0 --endpoints=$CLIENT1"},
+	{name: "member replace", args: "$M1 m2 --peer-urls=http://127.0.0.1:1 --dry-run", ours: outcome{}},
+	{name: "member remove", args: "$M1 --yes", ours: outcome{}},
+	{name: "downgrade validate", args: "3.6"},
+	{name: "downgrade enable", args: "3.6", ours: outcome{}},
+	{name: "downgrade cancel"},
+	{name: "member add", args: "m2 --peer-urls=http://127.0.0.1:1 --yes", ours: outcome{}},
+}
+
+// promisedElsewhere has the commands that print JSON which another test records, with its package.
+var promisedElsewhere = map[string]string{
+	"benchmark": "benchmark", "diagnose": "internal/diagnose", "export": "internal/store/sql",
+}
+
+// withoutFields are the commands that print no JSON, or only in the format of another program.
+var withoutFields = []string{
+	"ctl auth disable", "ctl auth enable", "ctl check datascale", "ctl check perf", "ctl completion", "ctl help",
+	"ctl make-mirror", "ctl options", "ctl version",
+	"check alertmanager", "check config", "check rules", "help", "import", "remedies reset", "remedies test", "serve", "token", "top", "version",
+	"render alertmanager", "render dashboards", "render prometheusrule", "render rules", "render runbook", "render templates",
+}
+
+// TestEveryCommandHasItsJSONPromised: a new command needs a row in one of the tables above.
+func TestEveryCommandHasItsJSONPromised(t *testing.T) {
+	var names []string
+	for _, name := range etcdctlCommands() {
+		if len(following(name+" ", etcdctlCommands())) == 0 {
+			names = append(names, "ctl "+name)
+		}
+	}
+	for _, g := range guards() {
+		names = append(names, "ctl "+g.name)
+		if slices.Contains(withoutFields, "ctl "+g.name) {
+			t.Errorf("ctl %s accepts -w json, so it must print JSON", g.name)
+		}
+	}
+
+	app, _ := newApp(io.Discard, io.Discard)
+	for _, c := range app.Model().FlattenedCommands() {
+		names = append(names, c.FullCommand)
+		if slices.Contains(withoutFields, c.FullCommand) && offersJSON(c) {
+			t.Errorf("%s has a flag for JSON, but is listed in withoutFields", c.FullCommand)
+		}
+	}
+
+	for _, name := range names {
+		verb, _, _ := strings.Cut(name, " ")
+		hasRow := slices.ContainsFunc(jsonCommands, func(c jsonCommand) bool { return "ctl "+c.name == name })
+		if name != "ctl" && !hasRow && promisedElsewhere[verb] == "" && !slices.Contains(withoutFields, name) {
+			t.Errorf("%s: add it to jsonCommands, promisedElsewhere or withoutFields", name)
+		}
+	}
+}
+
+// offersJSON reports whether a command has a flag that selects JSON as its output.
+func offersJSON(c *kingpin.CmdModel) bool {
+	return slices.ContainsFunc(c.Flags, func(f *kingpin.FlagModel) bool {
+		return f.Name == "json" || f.Name != "log.format" && slices.Contains(wordsOf(f.Value), "json")
+	})
+}
+
+// TestPromiseOfJSON runs every command of ctl with -w json. The fields that released versions
+// printed are still there and have the same type, also if a command of etcdctl became one of ours.
+func TestPromiseOfJSON(t *testing.T) {
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, Learners: 1})
+	words := map[string]string{
+		"FILE": filepath.Join(t.TempDir(), "a.db"), "PEER1": c.Member(1).PeerURL(), "CLIENT1": c.Member(1).ClientURL(),
+		"M0": fmt.Sprintf("%x", c.Member(0).ID()), "M1": fmt.Sprintf("%x", c.Member(1).ID()),
+	}
+
+	fields := promise.Offer{}
+	for _, command := range jsonCommands {
+		args := strings.Fields("etcd-monitor ctl -w json --command-timeout=1m --endpoints=" + c.Member(0).ClientURL() + " " + command.name)
+		for _, word := range strings.Fields(command.args) {
+			args = append(args, os.Expand(word, func(name string) string { return words[name] }))
+		}
+		text := command.run(t, args)
+		if command.name == "lease grant" {
+			var lease struct{ ID int64 }
+			etcdtest.OK(t, json.Unmarshal(text, &lease))
+			words["LEASE"] = fmt.Sprintf("%x", lease.ID)
+		}
+
+		name, printed := "ctl "+command.name+": $", promise.Offer{}
+		if command.ours != nil {
+			command.checkType(t, text)
+			printed.AddJSON(name, command.ours)
+		}
+		etcdtest.OK(t, printed.AddPrinted(name, text))
+		maps.Copy(fields, printed)
+	}
+	promise.Check(t, "json", fields)
+}
+
+// run returns the first JSON value that the command prints.
+func (c jsonCommand) run(t *testing.T, args []string) json.RawMessage {
+	t.Helper()
+	var errs bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Args, cmd.Env, cmd.Stdin, cmd.Stderr = args, append(os.Environ(), "RUN_AS_PROGRAM=1"), strings.NewReader(c.stdin), &errs
+	out, err := cmd.StdoutPipe()
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, cmd.Start())
+
+	var text json.RawMessage
+	err = json.NewDecoder(out).Decode(&text)
+	if c.endless {
+		_ = cmd.Process.Kill() // it may have failed already, which err shows
+	}
+	_ = cmd.Wait() // the exit code is checked below
+
+	if code := cmd.ProcessState.ExitCode(); err != nil || code != c.code && !c.endless {
+		t.Fatalf("%s: exit code %d, %v\n%s\n%s", args, code, err, text, errs.String())
+	}
+	return text
+}
+
+// checkType checks that the command really prints the type in its row.
+func (c jsonCommand) checkType(t *testing.T, text []byte) {
+	t.Helper()
+	value := reflect.New(reflect.TypeOf(c.ours)).Interface()
+	etcdtest.OK(t, json.Unmarshal(text, value))
+	again, err := json.Marshal(value)
+	etcdtest.OK(t, err)
+
+	if err := promise.Kept(again, text); err != nil {
+		t.Errorf("ctl %s does not print a %T: %v", c.name, c.ours, err)
+	}
+}

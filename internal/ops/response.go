@@ -1,0 +1,112 @@
+package ops
+
+import (
+	"fmt"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Response is what etcdctl prints after a change of the members or of the version, for scripts
+// that were written for it. Its JSON is that of etcdctl.
+type Response struct {
+	Header  *pb.ResponseHeader `json:"header,omitempty"`
+	Member  *pb.Member         `json:"member,omitempty"` // the one that was added
+	Members []*pb.Member       `json:"members,omitempty"`
+	Version string             `json:"version,omitempty"` // of the cluster, before a downgrade
+
+	Text    string `json:"-"` // the line for people
+	message proto.Message
+}
+
+// Protobuf returns the response as etcd sends it.
+func (r *Response) Protobuf() ([]byte, error) { return proto.Marshal(r.message) }
+
+// HasResponse reports whether etcdctl prints a [Response] for the same change.
+func HasResponse(o Operation) bool {
+	switch o.(type) {
+	case AddToCluster, Promote, RemoveFromCluster, UpdatePeerURLs, AllowDowngrade:
+		return true
+	}
+	return false
+}
+
+// Response returns the response to an operation that has succeeded, or nil if etcdctl prints
+// none. result is nil if there was nothing to do.
+//
+// It is built from the facts after the last step, because etcd's own response may have been
+// lost, and there is none if no request was needed. A further request could fail although the
+// change was made.
+func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
+	c.mu.Lock()
+	f := c.last
+	c.mu.Unlock()
+
+	header := &pb.ResponseHeader{ClusterId: uint64(f.MainCluster), MemberId: uint64(f.Leader.Leader), RaftTerm: f.Term.V}
+	r := &Response{Header: header}
+	for _, l := range f.List {
+		r.Members = append(r.Members, &pb.Member{ID: uint64(l.ID), Name: l.Name, PeerURLs: l.PeerURLs, ClientURLs: l.ClientURLs, IsLearner: l.IsLearner})
+	}
+	line := func(id cluster.ID, what string) string {
+		return fmt.Sprintf("Member %16x %s cluster %16x", uint64(id), what, header.GetClusterId())
+	}
+
+	switch o := o.(type) {
+	case UpdatePeerURLs:
+		r.Text = line(f.subject(o.Member, p), "updated in")
+		r.message = &pb.MemberUpdateResponse{Header: header, Members: r.Members}
+	case Promote:
+		r.Text = line(f.subject(o.Member, p), "promoted in")
+		r.message = &pb.MemberPromoteResponse{Header: header, Members: r.Members}
+	case RemoveFromCluster:
+		r.Text = line(f.subject(o.Member, p), "removed from")
+		r.message = &pb.MemberRemoveResponse{Header: header, Members: r.Members}
+	case AddToCluster:
+		if r.Member = r.added(&f, o, result); r.Member == nil {
+			return nil
+		}
+		r.Text = line(cluster.ID(r.Member.GetID()), "added to")
+		if r.Member.GetIsLearner() {
+			r.Text = line(cluster.ID(r.Member.GetID()), "added as learner to")
+		}
+		r.message = &pb.MemberAddResponse{Header: header, Member: r.Member, Members: r.Members}
+	case AllowDowngrade:
+		to, _ := o.release() // the plan has checked it
+		header.Revision, r.Members, r.Version = f.Revision(), nil, minor(cluster.Release{to[0], to[1] + 1})
+		r.Text = "Downgrade enable success, cluster version " + r.Version
+		r.message = &pb.DowngradeResponse{Header: header, Version: r.Version}
+	default:
+		return nil
+	}
+	return r
+}
+
+// subject returns the member that an operation is about. Its name may no longer lead to it
+// after the change, so the last step of the plan comes first.
+func (f *Facts) subject(name string, p Plan) cluster.ID {
+	if n := len(p.Steps); n > 0 {
+		return p.Steps[n-1].member
+	}
+	if m, err := f.named(name); err == nil {
+		return m.ID
+	}
+	return 0
+}
+
+// added returns the new member. It is appended to the list if that came from a member which had
+// not applied the change yet.
+func (r *Response) added(f *Facts, o AddToCluster, result *Result) *pb.Member {
+	if i := slices.IndexFunc(f.List, func(l cluster.ListedMember) bool { return f.hasPeerURLs(l.ID, o.PeerURLs) }); i >= 0 {
+		return r.Members[i]
+	}
+	if result == nil || len(result.Steps) == 0 {
+		return nil
+	}
+
+	m := &pb.Member{ID: uint64(result.Steps[0].member), PeerURLs: o.PeerURLs, IsLearner: true}
+	r.Members = append(r.Members, m)
+	return m
+}
