@@ -16,8 +16,9 @@ var layers = []struct {
 	packages []string
 }{
 	{"text of files", []string{"internal/textfile"}},
+	{"fields of protobuf", []string{"internal/wire"}},
 	{"basics", []string{
-		"docs", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/socket", "internal/webclient", "api/etcd/v1alpha1",
+		"docs", "internal/kubernetes", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/socket", "internal/webclient", "api/etcd/v1alpha1",
 	}},
 	{"connections", []string{"internal/etcd", "internal/backup/objectstore/access"}},
 	{"observation", []string{"internal/observe"}},

@@ -267,7 +267,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	return snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: s.dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.kubernetes == "yes" || s.kubernetes == "auto" && contents.Kubernetes,
+		Bump: s.bump(contents, stderr),
 	}, nil
 }
 

@@ -26,7 +26,7 @@ type Census struct {
 	Database Database `json:"database"`
 	Size
 	Leases Leases `json:"leases"`
-	// Kubernetes is nil if the database has no objects of it.
+	// Kubernetes is nil if it has not written to the database.
 	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
 	// Prefixes are those with at least a hundredth of all bytes, by name. One below another
 	// is part of it.

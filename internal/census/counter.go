@@ -6,6 +6,9 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/wire"
 )
 
 // counter counts the entries of a database.
@@ -17,6 +20,8 @@ type counter struct {
 	created  int64  // when the latest object was created, in seconds since 1970
 	packer   packer // of all revisions
 	others   int64  // pages of other buckets than that of keys
+
+	ofKubernetes bool // Kubernetes wrote at least one revision
 }
 
 type lease struct {
@@ -37,6 +42,13 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	d := &c.directories[k.directory]
 	d.OldRevisions++ // until we know which is the latest
 	d.OldBytes += w.size
+
+	o := kubernetes.Parse(w.value)
+	if kubernetes.Wrote(w.key, o) {
+		c.ofKubernetes = true
+		d.learn(o, w.key)
+	}
+
 	if w.revision < k.revision {
 		return nil
 	}
@@ -45,16 +57,14 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 		k.size = 0
 	}
 	k.version = uint32(min(w.version, math.MaxUint32))
-	o := parseObject(w.value)
-	k.managed, k.encrypted, k.last = uint32(o.managed), o.encrypted, uint32(o.last)
-	c.created = max(c.created, o.created)
-	d.learn(o, c.name(k))
+	k.managed, k.encrypted, k.last = uint32(o.Managed), o.Encrypted, uint32(o.Last)
+	c.created = max(c.created, o.Created)
 	return nil
 }
 
 // lease notes a lease, which is a message with its ID and its time to live.
 func (c *counter) lease(_ uint32, _, entry []byte) error {
-	c.leases[int64(find(entry, 1).integer)] = lease{ttl: int64(find(entry, 2).integer)}
+	c.leases[int64(wire.Find(entry, 1).Integer)] = lease{ttl: int64(wire.Find(entry, 2).Integer)}
 	return nil
 }
 

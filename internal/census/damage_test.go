@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
 )
 
 // small returns a database with n revisions of a few keys, written by bbolt.
@@ -118,26 +119,10 @@ func FuzzObject(f *testing.F) {
 	f.Add([]byte(stored("v1", "Event", "a", "b", now, 30)))
 	f.Add([]byte(`{"apiVersion":"a/v1","kind":"K","metadata":{"name":"n","managedFields":[ {"a" : 1e5 } ]}}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		if o := parseObject(value); o.managed < 0 || o.managed > int64(len(value)) || len(o.kind)+len(o.name) > len(value) {
+		if o := kubernetes.Parse(value); o.Managed < 0 || o.Managed > int64(len(value)) || len(o.Kind)+len(o.Name) > len(value) {
 			t.Errorf("%+v of %d bytes", o, len(value))
 		}
 	})
-}
-
-func TestParseJSON(t *testing.T) {
-	for text, want := range map[string]string{
-		`{"apiVersion":"a/v1","kind":"K","metadata":{"name":"n","namespace":"s"}}`:                 "a/v1 K s n 0",
-		`{"kind":"K", "spec" : {"metadata":{"name":"x"}} , "metadata" : { "managedFields" : [] }}`: " K   19",
-		`{"apiVersion":"v1","x":-1.5e3,"y":null,"kind":"K","metadata":{"name":"n"`:                 "v1 K   0",
-		`{"kind":"K","a":"\\","metadata":{"name":"n"}}`:                                            " K  n 0",
-		`{"kind":"K`:  "    0",
-		`{"uri":"x"}`: "    0",
-	} {
-		o := parseObject([]byte(text))
-		if got := fmt.Sprintf("%s %s %s %s %d", o.apiVersion, o.kind, o.namespace, o.name, o.managed); got != want {
-			t.Errorf("%s: %q, want %q", text, got, want)
-		}
-	}
 }
 
 // TestPlaces: where keys of Kubernetes are, by the objects in them.

@@ -10,7 +10,7 @@ import (
 
 // Kubernetes is what a Kubernetes cluster has stored.
 type Kubernetes struct {
-	// Prefixes are those of its keys, such as /registry/.
+	// Prefixes are those of its keys, such as /registry/. It is empty if no object shows them.
 	Prefixes []string `json:"prefixes"`
 	Size
 	// Resources, Namespaces and Groups are sorted by size, largest first. The resource is
@@ -38,12 +38,13 @@ type Releases struct {
 	Bytes   int64 `json:"bytes"`
 }
 
-// kubernetes returns nil if there are no objects of Kubernetes.
+// kubernetes returns nil if Kubernetes has not written to the database.
 func (c *counter) kubernetes() *Kubernetes {
-	r := &Kubernetes{Prefixes: c.kubernetesPrefixes()}
-	if len(r.Prefixes) == 0 {
+	if !c.ofKubernetes {
 		return nil
 	}
+
+	r := &Kubernetes{Prefixes: append([]string{}, c.kubernetesPrefixes()...)}
 	resources, namespaces, groups := map[string]*Group{}, map[string]*Group{}, map[string]*Group{}
 	groupOf := map[string]string{} // by resource, as far as an object shows it
 	for i := range c.directories {
@@ -161,7 +162,14 @@ func (c *counter) kubernetesPrefixes() []string {
 		found = append(found, strings.Join(parts, ""))
 	}
 	found = shortest(found)
-	for i := range c.directories { // everything may be encrypted: usually, the prefix is one word
+	for i := range c.directories { // everything may be encrypted, also the namespaces
+		d := &c.directories[i]
+		if prefix, ok := strings.CutSuffix(d.path, "/namespaces/"); ok && d.Encrypted > 0 {
+			found = append(found, prefix+"/")
+		}
+	}
+	found = shortest(found)
+	for i := range c.directories { // without them, the prefix is usually one word
 		d := &c.directories[i]
 		if parts := strings.SplitAfterN(d.path, "/", 3); d.Encrypted > 0 && len(parts) == 3 && placeOf(d.path, found) == (place{}) {
 			found = append(found, parts[0]+parts[1])

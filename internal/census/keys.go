@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"hash/maphash"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
 )
 
 // maxDirectories limits memory. Keys in further directories are counted in the one above.
@@ -124,15 +126,15 @@ func (k *keys) directory(name []byte) uint32 {
 
 // learn notes the type of the objects in a directory. The object must be in its place, which
 // shows where Kubernetes keeps its keys.
-func (d *directory) learn(o object, name []byte) {
-	if d.kind != "" || len(o.kind) == 0 || len(o.name) == 0 || !bytes.Equal(o.name, name) {
+func (d *directory) learn(o kubernetes.Object, key []byte) {
+	if d.kind != "" || d.merged {
 		return
 	}
-	if len(o.namespace) > 0 && !strings.HasSuffix(d.path, "/"+string(o.namespace)+"/") {
+	if _, ok := o.Resource(key); !ok {
 		return
 	}
-	d.kind, d.namespaced = string(o.kind), len(o.namespace) > 0
-	if group, _, ok := strings.Cut(string(o.apiVersion), "/"); ok {
+	d.kind, d.namespaced = string(o.Kind), len(o.Namespace) > 0
+	if group, _, ok := strings.Cut(string(o.APIVersion), "/"); ok {
 		d.group = group
 	}
 }

@@ -105,7 +105,7 @@ func (t *text) growth(g *Growth) {
 }
 
 func (t *text) kubernetes(k *Kubernetes) {
-	if k == nil {
+	if k == nil || len(k.Resources) == 0 {
 		return
 	}
 	t.line("\nKUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE")

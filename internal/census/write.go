@@ -3,9 +3,8 @@ package census
 import (
 	"encoding/binary"
 	"errors"
-	"iter"
 
-	"google.golang.org/protobuf/encoding/protowire"
+	"github.com/etcd-monitor/etcd-monitor/internal/wire"
 )
 
 // write is one revision of a key, as etcd stores it in the bucket "key". Its slices are those
@@ -36,66 +35,20 @@ func parseWrite(revision, entry []byte) (write, error) {
 	}
 	w.revision = int64(binary.BigEndian.Uint64(revision))
 	w.deleted = len(revision) > revisionSize && revision[revisionSize] == deletionMark
-	for f, ok := range fields(entry) {
+	for f, ok := range wire.Fields(entry) {
 		if !ok {
 			return w, errNoRevision
 		}
-		switch f.number {
+		switch f.Number {
 		case 1:
-			w.key = f.bytes
+			w.key = f.Bytes
 		case 4:
-			w.version = int64(f.integer)
+			w.version = int64(f.Integer)
 		case 5:
-			w.value = f.bytes
+			w.value = f.Bytes
 		case 6:
-			w.lease = int64(f.integer)
+			w.lease = int64(f.Integer)
 		}
 	}
 	return w, nil
-}
-
-// field is a field of a protobuf message.
-type field struct {
-	number  protowire.Number
-	integer uint64 // of a varint
-	bytes   []byte // of a text, bytes or message
-}
-
-// fields returns the fields of a message, and false instead of one that cannot be read.
-func fields(message []byte) iter.Seq2[field, bool] {
-	return func(yield func(field, bool) bool) {
-		for len(message) > 0 {
-			number, kind, n := protowire.ConsumeTag(message)
-			f := field{number: number}
-			if n > 0 {
-				message = message[n:]
-				switch kind {
-				case protowire.VarintType:
-					f.integer, n = protowire.ConsumeVarint(message)
-				case protowire.BytesType:
-					f.bytes, n = protowire.ConsumeBytes(message)
-				default:
-					n = protowire.ConsumeFieldValue(number, kind, message)
-				}
-			}
-			if n < 0 {
-				yield(field{}, false)
-				return
-			}
-			if !yield(f, true) {
-				return
-			}
-			message = message[n:]
-		}
-	}
-}
-
-// find returns the first field of a message with that number, or an empty one.
-func find(message []byte, number protowire.Number) field {
-	for f := range fields(message) {
-		if f.number == number {
-			return f
-		}
-	}
-	return field{}
 }

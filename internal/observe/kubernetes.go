@@ -7,15 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
-)
-
-const (
-	// compactKey is the key that API servers of Kubernetes write whenever they compact etcd. It
-	// has no prefix, whatever that of their objects is.
-	compactKey = "compact_rev_key"
-	// systemKey is an object of every cluster that has the usual prefix. API servers that never
-	// compact etcd have no other key with a fixed name.
-	systemKey = "/registry/namespaces/kube-system"
+	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
 )
 
 // Kubernetes reports whether Kubernetes uses the cluster. It makes one or two requests to one
@@ -34,7 +26,7 @@ func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
-	for _, key := range []string{compactKey, systemKey} {
+	for _, key := range kubernetes.FixedKeys {
 		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
 		if err != nil {
 			return cluster.Opt[bool]{}

@@ -19,7 +19,7 @@ func TestKubernetes(t *testing.T) {
 	if is := c.Kubernetes(t.Context()); is != cluster.Known(false) {
 		t.Errorf("another cluster: %v", is)
 	}
-	for _, key := range []string{systemKey, compactKey} {
+	for _, key := range []string{"/registry/namespaces/kube-system", "compact_rev_key"} {
 		_, err := e.Client(t).Put(t.Context(), key, "17")
 		etcdtest.OK(t, err)
 		if is := c.Kubernetes(t.Context()); is != cluster.Known(true) {

@@ -11,7 +11,6 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -33,10 +32,6 @@ const (
 	findTimeout = 5 * time.Second
 	// metricsAge is the maximum age of the members' own metrics.
 	metricsAge = 5 * time.Second
-	// kubernetesKey is the key in which Kubernetes records its compactions.
-	kubernetesKey = "compact_rev_key"
-	// kubernetesPrefix is where Kubernetes stores its objects by default.
-	kubernetesPrefix = "/registry/"
 )
 
 // Options say which cluster to change, and on whose behalf.
@@ -122,26 +117,6 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 	f.Kubernetes = known.V
 	f.Given = c.given(ctx, &f)
 	return f, nil
-}
-
-// findKubernetes reports whether Kubernetes compacts the cluster. The result is
-// unknown if no member answers.
-func (c *Cluster) findKubernetes(ctx context.Context) cluster.Opt[bool] {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	resp, err := c.read(ctx, &pb.RangeRequest{Key: []byte(kubernetesKey), CountOnly: true})
-	if err == nil && resp.GetCount() == 0 { // it is written five minutes after the first API server starts
-		resp, err = c.read(ctx, &pb.RangeRequest{
-			Key: []byte(kubernetesPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(kubernetesPrefix)), KeysOnly: true, Limit: 1,
-		})
-	}
-	if err != nil {
-		return cluster.Opt[bool]{}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.kubernetes = cluster.Known(resp.GetCount() > 0)
-	return c.kubernetes
 }
 
 // Plan plans an operation for the current state of the cluster. It calls incomplete if the plan

@@ -74,30 +74,41 @@ func ReadDataDir(dir string) (Log, error) {
 // StoredMembers returns the member list in a database of etcd, which can also be a
 // snapshot. It changes nothing.
 func StoredMembers(file string) (list []cluster.ListedMember, err error) {
+	err = eachStored(file, "members", func(value []byte) error {
+		var m cluster.ListedMember // its fields have the names that etcd uses
+		err := json.Unmarshal(value, &m)
+		list = append(list, m)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the members in %s: %w", file, err)
+	}
+	return list, nil
+}
+
+// eachStored calls visit with the values in a bucket of a database file, until it returns an
+// error. A bucket that does not exist is empty.
+func eachStored(file, bucket string, visit func(value []byte) error) (err error) {
 	// A damaged database can make bbolt panic, or access unmapped memory.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
-			list, err = nil, fmt.Errorf("read the members in %s: %v", file, r)
+			err = fmt.Errorf("%v", r)
 		}
 	}()
+
 	db, err := bbolt.Open(file, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Second}) // a running member locks it
 	if err != nil {
-		return nil, fmt.Errorf("read the members in %s: %w", file, err)
+		return err
 	}
 	err = db.View(func(tx *bbolt.Tx) error {
-		b := tx.Bucket([]byte("members"))
+		b := tx.Bucket([]byte(bucket))
 		if b == nil {
 			return nil
 		}
-		return b.ForEach(func(_, value []byte) error {
-			var m cluster.ListedMember // its fields have the names that etcd uses
-			err := json.Unmarshal(value, &m)
-			list = append(list, m)
-			return err
-		})
+		return b.ForEach(func(_, value []byte) error { return visit(value) })
 	})
-	return list, errors.Join(err, db.Close())
+	return errors.Join(err, db.Close())
 }
 
 // databaseIn returns the database file that is left of a data directory, or "".

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -23,9 +22,6 @@ type Contents struct {
 	// Copied: it is no snapshot, but a database file copied from a data directory. It
 	// has no hash, so damage may stay unnoticed.
 	Copied bool
-	// Kubernetes: it contains keys of Kubernetes. They are found by the text of their
-	// prefix; a false match in a value does no harm.
-	Kubernetes bool
 
 	tail     string // see [backup.Record]
 	unpacked int64  // size of the database with its hash
@@ -72,8 +68,8 @@ func read(file string, w io.Writer) (Contents, error) {
 	}
 	defer database.Close()
 	c := Contents{Size: info.Size(), Packing: database.Packing}
-	d, search := newDigest(), &searcher{text: []byte(kubernetesPrefix)}
-	if _, err := io.Copy(io.MultiWriter(d, search, w), database); err != nil {
+	d := newDigest()
+	if _, err := io.Copy(io.MultiWriter(d, w), database); err != nil {
 		return c, fmt.Errorf("it is damaged or incomplete: %w", err)
 	}
 	c.SHA256, err = d.check()
@@ -90,7 +86,7 @@ func read(file string, w io.Writer) (Contents, error) {
 		_, err = io.Copy(h, io.NewSectionReader(f, 0, c.Size))
 		c.SHA256 = hex.EncodeToString(h.Sum(nil))
 	}
-	c.Kubernetes, c.unpacked = search.found, d.size
+	c.unpacked = d.size
 	if err == nil {
 		c.tail, err = backup.Tail(f, c.Size)
 	}
@@ -135,23 +131,13 @@ func (c Contents) Members(file, work string) ([]backup.Member, error) {
 	return voters(list), err
 }
 
-// searcher looks for a text in what is written to it.
-type searcher struct {
-	text  []byte
-	found bool
-	last  []byte // the end of what was written, as the text may span two writes
-}
-
-// Write implements io.Writer. It never fails.
-func (s *searcher) Write(p []byte) (int, error) {
-	if s.found {
-		return len(p), nil
+// Kubernetes reports whether Kubernetes has written to the database in a file. A packed one is
+// unpacked below work for that.
+func (c Contents) Kubernetes(file, work string) (bool, error) {
+	database, done, err := c.unpack(file, work, 0)
+	if err != nil {
+		return false, err
 	}
-	border := append(s.last, p[:min(len(p), len(s.text)-1)]...)
-	s.found = bytes.Contains(border, s.text) || bytes.Contains(p, s.text)
-	if len(p) >= len(s.text) {
-		border = p
-	}
-	s.last = bytes.Clone(border[max(0, len(border)-len(s.text)+1):])
-	return len(p), nil
+	defer done()
+	return ops.StoresKubernetes(database)
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// kubernetesPrefix is the prefix of all Kubernetes keys.
-const kubernetesPrefix = "/registry/"
-
 // revisionBump is the value that etcd's documentation recommends for clients that
 // remember revisions. It is more than a cluster writes between a backup and its
 // restore.

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -53,23 +52,6 @@ func TestUnpackCommand(t *testing.T) {
 	} {
 		if got, to := c.contents.UnpackCommand(t.Context(), c.file); got != c.want || to != c.to {
 			t.Errorf("%s: %s, to %s\nwant %s", c.file, got, to, c.want)
-		}
-	}
-}
-
-func TestSearcher(t *testing.T) {
-	for text, want := range map[string]bool{
-		"": false, "/registr": false, "x/registry/pods": true, "/registry/": true,
-		strings.Repeat("x", 100) + "/registry": false, strings.Repeat("x", 95) + "/registry/": true,
-	} {
-		for _, size := range []int{1, 3, 9, 10, 11, 100, 1000} { // of each write
-			s := &searcher{text: []byte(kubernetesPrefix)}
-			for part := range slices.Chunk([]byte(text), size) {
-				_, _ = s.Write(part)
-			}
-			if s.found != want {
-				t.Errorf("%q in parts of %d bytes: %v", text, size, s.found)
-			}
 		}
 	}
 }

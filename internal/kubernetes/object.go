@@ -1,24 +1,28 @@
-package census
+package kubernetes
 
 import (
 	"bytes"
 	"iter"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/wire"
 )
 
-// object is what we read of a value that Kubernetes has written. Its slices are those of the
+// Object is what we read of a value that Kubernetes has written. Its slices are those of the
 // value.
-type object struct {
-	apiVersion, kind []byte
-	namespace, name  []byte
-	// managed is the size of its managed fields, in bytes.
-	managed int64
-	// encrypted: Kubernetes has encrypted the value, and nothing else is known.
-	encrypted bool
-	// created is when the API server has stored it first, and last when an event happened
+type Object struct {
+	APIVersion, Kind []byte
+	Namespace, Name  []byte
+	// Managed is the size of its managed fields, in bytes.
+	Managed int64
+	// Encrypted: Kubernetes has encrypted the value, and nothing else is known.
+	Encrypted bool
+	// Created is when the API server has stored it first, and Last when an event happened
 	// last, in seconds since 1970.
-	created, last int64
+	Created, Last int64
+
+	isJSON bool
 }
 
 // How the values of Kubernetes begin. Custom resources are JSON.
@@ -28,78 +32,78 @@ var (
 	jsonMarks     = [][]byte{[]byte(`{"apiVersion":"`), []byte(`{"kind":"`)}
 )
 
-// parseObject returns an object without kind if the value is not one of Kubernetes. It reads
+// Parse returns an object without kind if the value is not one of Kubernetes. It reads
 // only the type and the metadata.
-func parseObject(value []byte) object {
+func Parse(value []byte) Object {
 	switch {
 	case bytes.HasPrefix(value, protobufMark):
 		return parseProtobuf(value[len(protobufMark):])
 	case bytes.HasPrefix(value, encryptedMark):
-		return object{encrypted: true}
+		return Object{Encrypted: true}
 	case bytes.HasPrefix(value, jsonMarks[0]), bytes.HasPrefix(value, jsonMarks[1]):
 		return parseJSON(value)
 	}
-	return object{}
+	return Object{}
 }
 
-func parseProtobuf(envelope []byte) object {
-	var o object
+func parseProtobuf(envelope []byte) Object {
+	var o Object
 	var message []byte
-	for f := range fields(envelope) {
-		switch f.number {
+	for f := range wire.Fields(envelope) {
+		switch f.Number {
 		case 1: // the type
-			o.apiVersion, o.kind = find(f.bytes, 1).bytes, find(f.bytes, 2).bytes
+			o.APIVersion, o.Kind = wire.Find(f.Bytes, 1).Bytes, wire.Find(f.Bytes, 2).Bytes
 		case 2:
-			message = f.bytes
+			message = f.Bytes
 		}
 	}
-	for f := range fields(find(message, 1).bytes) { // all have their metadata there
-		switch f.number {
+	for f := range wire.Fields(wire.Find(message, 1).Bytes) { // all have their metadata there
+		switch f.Number {
 		case 1:
-			o.name = f.bytes
+			o.Name = f.Bytes
 		case 3:
-			o.namespace = f.bytes
+			o.Namespace = f.Bytes
 		case 8: // creation
-			o.created = int64(find(f.bytes, 1).integer)
+			o.Created = int64(wire.Find(f.Bytes, 1).Integer)
 		case 17:
-			o.managed += int64(protowire.SizeTag(f.number) + protowire.SizeBytes(len(f.bytes)))
+			o.Managed += int64(protowire.SizeTag(f.Number) + protowire.SizeBytes(len(f.Bytes)))
 		}
 	}
-	if string(o.kind) != "Event" {
+	if string(o.Kind) != "Event" {
 		return o
 	}
-	o.last = o.created
-	for f := range fields(message) {
-		switch f.number {
+	o.Last = o.Created
+	for f := range wire.Fields(message) {
+		switch f.Number {
 		case 7, 10: // the last time, and that of the newer API
-			o.last = max(o.last, int64(find(f.bytes, 1).integer))
+			o.Last = max(o.Last, int64(wire.Find(f.Bytes, 1).Integer))
 		case 11: // a series, with its last time
-			o.last = max(o.last, int64(find(find(f.bytes, 2).bytes, 1).integer))
+			o.Last = max(o.Last, int64(wire.Find(wire.Find(f.Bytes, 2).Bytes, 1).Integer))
 		}
 	}
 	return o
 }
 
-func parseJSON(text []byte) object {
-	var o object
+func parseJSON(text []byte) Object {
+	o := Object{isJSON: true}
 	for key, value := range members(text) {
 		switch string(key) {
 		case "apiVersion":
-			o.apiVersion = unquoted(value)
+			o.APIVersion = unquoted(value)
 		case "kind":
-			o.kind = unquoted(value)
+			o.Kind = unquoted(value)
 		case "metadata":
 			for key, value := range members(value) {
 				switch string(key) {
 				case "name":
-					o.name = unquoted(value)
+					o.Name = unquoted(value)
 				case "namespace":
-					o.namespace = unquoted(value)
+					o.Namespace = unquoted(value)
 				case "managedFields":
-					o.managed = int64(len(`"":,`) + len(key) + len(value))
+					o.Managed = int64(len(`"":,`) + len(key) + len(value))
 				}
 			}
-			if len(o.apiVersion) > 0 && len(o.kind) > 0 {
+			if len(o.APIVersion) > 0 && len(o.Kind) > 0 {
 				return o // the rest may be long
 			}
 		}
