@@ -1,6 +1,9 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
 
 var (
 	snapshotsReadable = gauge("etcd_monitor_snapshots_readable",
@@ -8,16 +11,20 @@ var (
 	snapshots = gauge("etcd_monitor_snapshots",
 		"Number of backups of the cluster.", "cluster")
 	snapshotLast = gauge("etcd_monitor_snapshot_last_success_timestamp_seconds",
-		"When the newest backup was taken, as Unix time. It comes from the backup's record, or else from the time of its file.", "cluster")
+		"When the newest backup was taken, as Unix time. It comes from the backup's record, or else from the name or the time of its file.", "cluster")
 	snapshotSize = gauge("etcd_monitor_snapshot_last_size_bytes",
 		"Size of the newest backup.", "cluster")
+	snapshotsLeftOut = gauge("etcd_monitor_snapshots_left_out",
+		"Number of files at the location that do not count as backups of the cluster. The reason is no_backup, incomplete, not_searched, link, unreadable, other_cluster, other_name or other_history. Absent for a reason without files.", "cluster", "reason")
+	snapshotsUnread = gauge("etcd_monitor_snapshots_unread",
+		"Number of files at the location whose content is unknown, so that they are judged by name and size. The reason is denied, archived, sealed (encrypted, or packed in an unknown way) or failed; it is record if only the result of the test restore is unknown. Absent for a reason without files.", "cluster", "reason")
 	snapshotsProven = gauge("etcd_monitor_snapshots_proven",
-		"Number of backups that passed a test restore. Absent if the configuration does not require test restores.", "cluster")
+		"Number of backups that passed a test restore. Absent if the configuration does not require test restores, or if none is known to have passed and records cannot be read.", "cluster")
 	snapshotProven = gauge("etcd_monitor_snapshot_last_proven_timestamp_seconds",
 		"When the newest backup that passed a test restore was taken, as Unix time.", "cluster")
 )
 
-var backupFamilies = []*family{snapshotsReadable, snapshots, snapshotLast, snapshotSize, snapshotsProven, snapshotProven}
+var backupFamilies = []*family{snapshotsReadable, snapshots, snapshotLast, snapshotSize, snapshotsLeftOut, snapshotsUnread, snapshotsProven, snapshotProven}
 
 func collectBackups(s *sink, view *fleet.View) {
 	b := view.Backups
@@ -33,7 +40,17 @@ func collectBackups(s *sink, view *fleet.View) {
 		s.add(snapshotLast, unix(b.Last))
 		s.add(snapshotSize, float64(b.Size))
 	}
-	if !b.Proof {
+
+	for _, g := range backup.Groups(b.LeftOut) {
+		s.add(snapshotsLeftOut, float64(g.Count), string(g.First.Reason))
+	}
+	for _, g := range backup.Groups(b.Unread) {
+		if g.First.Reason != backup.NoRecord || b.Proof { // EtcdSnapshotUnproven fires for it
+			s.add(snapshotsUnread, float64(g.Count), string(g.First.Reason))
+		}
+	}
+
+	if !b.Proof || !b.ProofKnown() {
 		return
 	}
 	s.add(snapshotsProven, float64(b.CountProven))

@@ -166,6 +166,7 @@ func (v view) withHistory() view {
 	never := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 	v.Backups = &fleet.Backups{OK: true, Proof: true, State: backup.State{
 		Count: 3, Last: roundStart.Add(-time.Hour), Size: 48 << 20, CountProven: 2, Proven: roundStart.Add(-25 * time.Hour),
+		LeftOut: []backup.Note{{Reason: backup.NoBackup}, {Reason: backup.OtherName}, {Reason: backup.NoBackup}}, Unread: []backup.Note{{Reason: backup.Archived}},
 	}}
 	v.Certificates = []cluster.Certificate{
 		{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: roundStart.Add(24 * time.Hour)},

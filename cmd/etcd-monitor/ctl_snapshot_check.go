@@ -26,6 +26,7 @@ type snapshotCheck struct {
 
 	stdout, stderr io.Writer
 	warned         []string // several backups have the same neighbours
+	moved          int      // records
 }
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) action {
@@ -62,7 +63,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		checked++
 	}
 
-	if err := errors.Join(errs...); err != nil || checked > 0 {
+	if err := errors.Join(errs...); err != nil || checked+s.moved > 0 {
 		return err
 	}
 	return errors.New("no backup was checked")
@@ -90,6 +91,7 @@ func (s *snapshotCheck) moveHazards(ctx context.Context, at backup.Place, name s
 			continue
 		}
 		moved, err := h.Move(ctx, at)
+		s.moved += moved
 		s.warn(fmt.Sprintf("%s: %d of them were moved out of its way", h.Text, moved))
 		errs = append(errs, err)
 	}

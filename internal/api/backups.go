@@ -1,9 +1,11 @@
 package api
 
 import (
+	"net/http"
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -27,11 +29,21 @@ func (a *api) backups(q *question) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Without the location, even a stored backup cannot be said to exist or to be gone.
+	switch {
+	case view.BackupsPending:
+		return nil, refuse(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").after(time.Second)
+	case view.Backups != nil && !view.Backups.OK:
+		return nil, refuse(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).after(time.Minute)
+	}
+
 	answer := struct {
-		Cluster string       `json:"cluster"`
-		Backups []backupLine `json:"backups"`
-		Count   int          `json:"count"`
-	}{Cluster: view.Verdict.Cluster, Backups: []backupLine{}}
+		Cluster  string            `json:"cluster"`
+		Backups  []backupLine      `json:"backups"`
+		Count    int               `json:"count"`
+		Location diagnose.Location `json:"location"`
+	}{Cluster: view.Verdict.Cluster, Backups: []backupLine{}, Location: diagnose.LocationOf(&view)}
 	there := map[string]bool{}
 	take := func(b store.Backup, exists bool) {
 		line := backupLine{b.Time, b.File, exists, b.By, b.Size, b.SHA256, b.Revision, b.Keys, nil}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -30,6 +31,31 @@ func (r recorded) Records(_ context.Context, f store.RecordFilter) ([]store.Reco
 		records = append(records, record)
 	}
 	return records, nil
+}
+
+// An empty list means that the location was read, or that there is none.
+func TestBackupsUnknown(t *testing.T) {
+	t.Parallel()
+	views := []fleet.View{named("pending"), named("unreadable"), named("empty"), named("none")}
+	for i := range views {
+		views[i].Verdict.Start = time.Now()
+	}
+	views[0].BackupsPending = true
+	views[1].Backups = &fleet.Backups{Failure: "connection refused"}
+	views[2].Backups = &fleet.Backups{OK: true, State: backup.State{LeftOut: []backup.Note{{File: "a.db", Reason: backup.Incomplete, Text: "it is empty"}}}}
+
+	h := judge{t, forEverybody(newAPI(options(t, &stub{views: views})))}
+	for name, want := range map[string]string{
+		"pending":    `^503 .*not been checked`,
+		"unreadable": `^503 .*connection refused`,
+		"empty":      `^200 .*"found":0,.*"file":"a.db","reason":"incomplete"`,
+		"none":       `^200 .*"state":"not_configured","left_out"`,
+	} {
+		code, text, _ := get(h, "/api/v1/backups?cluster="+name)
+		if !regexp.MustCompile(want).MatchString(fmt.Sprint(code, " ", text)) {
+			t.Errorf("%s: %d %s", name, code, text)
+		}
+	}
 }
 
 // TestBackups tests that backups are listed once: those on disk with their current state,

@@ -445,6 +445,7 @@ paths:
       tags: [clusters]
       description: >-
         The backups of a cluster, newest first. With a database, this includes deleted ones.
+        The response is 503 until their location has been checked, and while it cannot be read.
       parameters:
         - {$ref: '#/components/parameters/cluster'}
         - name: limit
@@ -1890,13 +1891,44 @@ components:
       description: The backups of a cluster.
       type: object
       additionalProperties: false
-      required: [cluster, backups, count]
+      required: [cluster, backups, count, location]
       properties:
         cluster: {type: string}
         backups:
           type: array
           items: {$ref: '#/components/schemas/Backup'}
-        count: {type: integer}
+        count: {type: integer, description: Length of the list. Only `location.found` says how many backups there are.}
+        location: {$ref: '#/components/schemas/BackupLocation'}
+    BackupLocation:
+      description: What the last check found at the location of the backups.
+      type: object
+      additionalProperties: false
+      required: [state, left_out, unread, warnings]
+      properties:
+        state: {type: string, enum: [not_configured, read]}
+        found: {type: integer, description: Number of backups; absent if no location is configured.}
+        newest: {type: string, format: date-time, description: When the newest backup was taken; absent if there is none.}
+        left_out:
+          description: The files that do not count as backups of the cluster.
+          type: array
+          items: {$ref: '#/components/schemas/BackupNote'}
+        unread:
+          description: The files whose content or record is unknown.
+          type: array
+          items: {$ref: '#/components/schemas/BackupNote'}
+        warnings:
+          description: Records of earlier versions that endanger the backups of another tool.
+          type: array
+          items: {type: string}
+    BackupNote:
+      description: Why a file is left out, or was not read.
+      type: object
+      additionalProperties: false
+      required: [file, reason, text]
+      properties:
+        file: {type: string}
+        reason: {type: string, description: As the label of `etcd_monitor_snapshots_left_out` or `etcd_monitor_snapshots_unread`.}
+        text: {type: string}
     Remedies:
       description: What the remediation policies would do to a cluster now.
       type: object

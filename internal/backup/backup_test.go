@@ -56,10 +56,9 @@ func TestLook(t *testing.T) {
 		t.Fatal(err)
 	}
 	for place, want := range map[string]State{
-		dir:                       {Count: 4, Last: day.Add(2 * time.Hour), Size: int64(len(snapshot)), CountProven: 1, Proven: day},
-		at("east-*"):              {Count: 3, Last: day.Add(time.Hour), Size: 200, CountProven: 1, Proven: day},
-		at("west-*"):              {},
-		at("nowhere") + "/x/*.db": {},
+		dir:          {Count: 4, Last: day.Add(2 * time.Hour), Size: int64(len(snapshot)), CountProven: 1, Proven: day},
+		at("east-*"): {Count: 3, Last: day.Add(time.Hour), Size: 200, CountProven: 1, Proven: day},
+		at("west-*"): {},
 	} {
 		got, err := new(Finder).Look(t.Context(), At(place), Owner{})
 		if err != nil || got.Count != want.Count || !got.Last.Equal(want.Last) || got.Size != want.Size || got.CountProven != want.CountProven || !got.Proven.Equal(want.Proven) {

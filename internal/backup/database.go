@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strconv"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -57,7 +58,8 @@ type Database struct {
 	Packing []Layer
 
 	closers []func()
-	copied  bool // an archive has a copied file, which was passed over
+	copied  bool         // an archive has a copied file, which was passed over
+	sealed  *SealedError // an archive has a file that may be a database
 }
 
 // Layer is a form of compression or an archive.
@@ -83,6 +85,9 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		d.Close()
 		d = &Database{}
 		err = d.find(io.NewSectionReader(c, 0, size), maxLayers, true)
+	}
+	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
+		err = d.sealed
 	}
 	if err == nil && len(d.Packing) == 0 && !ofEtcd(c, d.Size) {
 		err = fmt.Errorf("%w, but that of another program", ErrNoDatabase)
@@ -184,6 +189,9 @@ func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, c
 	err := inner.find(r, layers, copies) // if the archive itself is damaged, the next file shows it
 	if err == nil && !copies && len(inner.Packing) == 0 && size%sector != HashSize {
 		d.copied, err = true, ErrNoDatabase
+	}
+	if sealed, is := errors.AsType[*SealedError](err); is && againstName(File{Name: name, Size: size}) == "" {
+		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " from it"}
 	}
 	if err != nil {
 		d.copied = d.copied || inner.copied

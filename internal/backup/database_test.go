@@ -105,7 +105,7 @@ func TestDatabase(t *testing.T) {
 		text    []byte
 		found   []byte // nil: no backup
 		packing string
-		named   bool // counts only if a pattern names it
+		named   bool // sealed, and so small that it counts only if a pattern names it
 	}{
 		"snapshot.db":       {text: snapshot, found: snapshot},
 		"copied.db":         {text: copied, found: copied},

@@ -69,27 +69,54 @@ func (d Directory) Path(name string) string { return filepath.Join(d.root, filep
 // List implements [Place]. A file with several names, such as a link to the latest
 // backup, is listed once.
 func (d Directory) List(ctx context.Context) ([]File, error) {
-	if _, err := os.ReadDir(d.root); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil { // Glob would ignore it
-		return nil, err
+	files, _, err := d.survey(ctx)
+	return files, err
+}
+
+// survey returns the files, and what it has skipped.
+func (d Directory) survey(ctx context.Context) ([]File, []Note, error) {
+	entries, err := os.ReadDir(d.root) // Glob would ignore an error
+	if len(entries) == 0 {
+		if point := missingMount(d.root); point != "" {
+			return nil, nil, fmt.Errorf("nothing is mounted on %s, although %s has it", point, wantedMounts)
+		}
 	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, fmt.Errorf("%w: its volume is not mounted, its name is wrong, or no backup was saved there yet", err)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+
 	l := listing{ctx: ctx, root: d.root}
 	if d.pattern == "" {
 		l.directory(d.root, maxDepth, false)
 		return l.files()
 	}
+
 	matches, err := d.matches()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", filepath.Join(d.root, d.pattern), err)
+		return nil, nil, fmt.Errorf("%s: %w", filepath.Join(d.root, d.pattern), err)
 	}
 	named := strings.Trim(filepath.Base(d.pattern), "*") != ""
 	for _, path := range matches {
 		l.add(path, maxDepth, false, named)
 	}
+
+	// Records whose backups are gone are listed too, because they may be hazards.
 	records, _ := Directory{d.root, d.pattern + RecordSuffix}.matches() // the pattern is valid
-	for _, path := range records {                                      // also those whose backups are gone, which may be hazards
+	for _, path := range records {
 		l.add(path, -1, false, false)
+	}
+
+	// Glob is silent about a directory on the way that it cannot read.
+	for above := filepath.Dir(d.pattern); above != "."; above = filepath.Dir(above) {
+		directories, _ := Directory{d.root, above}.matches() // a part of a valid pattern
+		for _, path := range directories {
+			if _, err := os.ReadDir(path); errors.Is(err, fs.ErrPermission) {
+				l.unreadable(path, err)
+			}
+		}
 	}
 	return l.files()
 }
@@ -159,6 +186,8 @@ type listing struct {
 	ctx   context.Context
 	root  string
 	found []found
+
+	skipped []Note
 }
 
 type found struct {
@@ -168,15 +197,36 @@ type found struct {
 	linked bool // found through a symbolic link
 }
 
-// directory adds the content of a directory. One that cannot be read is skipped, like
-// lost+found: the caller has checked the place itself.
+func (l *listing) name(path string) string {
+	name, _ := filepath.Rel(l.root, path) // cannot fail below root
+	return filepath.ToSlash(name)
+}
+
+func (l *listing) skip(path string, reason Reason, text string) {
+	l.skipped = append(l.skipped, Note{File: l.name(path), Reason: reason, Text: text})
+}
+
+// unreadable notes what could not be looked at. Only root can read lost+found, which is at
+// the top of most volumes.
+func (l *listing) unreadable(path string, err error) {
+	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // removed in the meantime
+		l.skip(path, Unreadable, err.Error())
+	}
+}
+
+// directory adds the content of a directory.
 func (l *listing) directory(path string, depth int, linked bool) {
-	entries, err := os.ReadDir(path)
-	if err != nil || depth < 0 {
+	if depth < 0 {
+		l.skip(path, NotSearched, fmt.Sprintf("it is more than %d directories deep", maxDepth))
 		return
 	}
+
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		l.unreadable(path, err)
+	}
 	for _, e := range entries {
-		if len(l.found) > maxFiles || l.ctx.Err() != nil {
+		if len(l.found)+len(l.skipped) > maxFiles || l.ctx.Err() != nil {
 			return
 		}
 		l.add(filepath.Join(path, e.Name()), depth-1, linked, false)
@@ -184,43 +234,64 @@ func (l *listing) directory(path string, depth int, linked bool) {
 }
 
 func (l *listing) add(path string, depth int, linked, named bool) {
+	base := filepath.Base(path)
+	if strings.HasPrefix(base, ".") {
+		if _, isRecord := Described(base); !isRecord && base != outsideDirectory {
+			l.skip(path, NotSearched, "it is hidden")
+		}
+		return
+	}
+
 	info, err := os.Lstat(path)
 	if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		linked = true
-		info, err = os.Stat(path)
+		if info, err = os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			l.skip(path, Link, "it is a link to a file that does not exist")
+		}
 	}
-	base := filepath.Base(path)
+
 	switch {
-	case err != nil || strings.HasPrefix(base, "."): // removed in the meantime, or a link to nowhere
-	case info.IsDir() && base != memberDirectory:
+	case err != nil:
+		l.unreadable(path, err)
+	case info.IsDir() && base == memberDirectory:
+		l.skip(path, NotSearched, "it is the data directory of a member")
+	case info.IsDir():
 		l.directory(path, depth, linked)
 	case info.Mode().IsRegular():
-		name, _ := filepath.Rel(l.root, path) // cannot fail below root
-		l.found = append(l.found, found{File{filepath.ToSlash(name), info.Size(), info.ModTime().UTC(), named}, info, linked})
+		l.found = append(l.found, found{File{l.name(path), info.Size(), info.ModTime().UTC(), named}, info, linked})
+	default:
+		l.skip(path, NoBackup, "it is not a regular file")
 	}
 }
 
-// files returns the files by name, each only once.
-func (l *listing) files() ([]File, error) {
-	if len(l.found) > maxFiles {
-		return nil, fmt.Errorf("%s has more than %d files: name the directory of the backups, or give a pattern", l.root, maxFiles)
+// files returns the files by name, each only once, and what was skipped.
+func (l *listing) files() ([]File, []Note, error) {
+	if len(l.found)+len(l.skipped) > maxFiles {
+		return nil, nil, fmt.Errorf("%s has more than %d files: name the directory of the backups, or give a pattern", l.root, maxFiles)
 	}
-	type look struct {
+
+	type sizeAndTime struct {
 		size int64
 		time time.Time
 	}
-	same := map[look][]fs.FileInfo{}
+	alike := map[sizeAndTime][]found{}
 	var files []File
 	for _, linked := range []bool{false, true} { // the file itself before links to it
 		for _, f := range l.found {
-			key := look{f.Size, f.Time}
-			if f.linked != linked || slices.ContainsFunc(same[key], func(o fs.FileInfo) bool { return os.SameFile(o, f.info) }) {
+			if f.linked != linked {
 				continue
 			}
-			same[key] = append(same[key], f.info)
-			files = append(files, f.File)
+
+			key := sizeAndTime{f.Size, f.Time}
+			i := slices.IndexFunc(alike[key], func(other found) bool { return os.SameFile(other.info, f.info) })
+			switch {
+			case i < 0:
+				alike[key], files = append(alike[key], f), append(files, f.File)
+			case alike[key][i].Name != f.Name: // a pattern can reach a file in two ways
+				l.skipped = append(l.skipped, Note{File: f.Name, Reason: Link, Text: "it is the same file as " + alike[key][i].Name})
+			}
 		}
 	}
 	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
-	return files, l.ctx.Err()
+	return files, l.skipped, l.ctx.Err()
 }

@@ -27,6 +27,7 @@ var forms = []form{
 	{name: "encrypted with age", magic: "age-encryption.org/v1", remedy: "age -d"},
 	{name: "encrypted with age", magic: "-----BEGIN AGE ENCRYPTED FILE-----", remedy: "age -d"},
 	{name: "encrypted with openssl", magic: "Salted__", remedy: "openssl enc -d"},
+	{name: "encrypted with openssl", magic: "U2FsdGVkX1", remedy: "openssl enc -d -a"},
 	gpg,
 }
 

@@ -7,45 +7,105 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
 )
 
-// isBackup reports whether a file is a backup, as far as its beginning and its end show
-// it. What nobody can read without a key counts only if the configuration names it.
-func isBackup(ctx context.Context, at Place, f File) (bool, error) {
+// A verdict says whether a file is a backup. The notes are zero if they do not apply.
+type verdict struct {
+	leftOut Note // why it is none
+	unread  Note // why its content is unknown
+}
+
+func (v verdict) backup() bool { return v.leftOut.Reason == "" }
+
+func leftOut(f File, reason Reason, text string) verdict {
+	return verdict{leftOut: Note{File: f.Name, Reason: reason, Text: text}}
+}
+
+// judgeByName returns the verdict on a file that need not be opened.
+func judgeByName(f File) (v verdict, obvious bool) {
+	switch {
+	case strings.HasSuffix(f.Name, RecordSuffix):
+		return leftOut(f, NoBackup, "its name is that of a record, but there is no backup for it"), true
+	case strings.Contains("/"+f.Name, "/."):
+		return leftOut(f, NotSearched, "it is hidden"), true
+	case f.Size == 0:
+		return leftOut(f, Incomplete, "it is empty"), true
+	}
+	return verdict{}, false
+}
+
+// judgeContent says whether a file is a backup, as far as its beginning and its end show it.
+// The error is one of reading, and says nothing about the file.
+func judgeContent(ctx context.Context, at Place, f File) (verdict, error) {
 	if temporary(f.Name) {
-		return false, nil
+		return leftOut(f, Incomplete, "its name is that of a file that is still being written"), nil
 	}
 	c, err := at.Open(ctx, f.Name)
-	if errors.Is(err, fs.ErrPermission) { // serve may run as another user than the one that takes backups
-		return f.Named || f.Size%sector == HashSize || strings.Contains(path.Base(f.Name), ".db"), nil
-	}
 	if err != nil {
-		return false, err
+		return verdict{}, err
 	}
 	defer func() { _ = c.Close() }()
+
 	r := &noted{ReaderAt: c}
 	d, err := FindDatabase(r, f.Size)
-	if err == nil {
-		defer d.Close()
-	}
-	if r.err != nil {
-		return false, r.err
-	}
-	if _, sealed := errors.AsType[*SealedError](err); sealed {
-		return f.Named, nil
-	}
 	if err != nil {
-		return false, nil //nolint:nilerr // the error says why it is no backup
+		return judgeWithoutDatabase(f, r, err), r.err
 	}
-	_, local := c.(*os.File)
-	return d.complete(r, f.Size, local), r.err
+	defer d.Close()
+
+	if _, local := c.(*os.File); !d.complete(r, f.Size, local) {
+		return leftOut(f, Incomplete, "it ends too early: it is still being written, or its disk was full"), r.err
+	}
+	return verdict{}, r.err
+}
+
+// judgeWithoutDatabase judges a file in which no database was found. One that needs a key or
+// another program counts unless something shows that it is no backup.
+func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
+	form := "encrypted, or packed in a way that etcd-monitor does not know"
+	sealed, isSealed := errors.AsType[*SealedError](why)
+	switch {
+	case isSealed:
+		form = sealed.Form
+	case !errors.Is(why, ErrNoDatabase):
+		return leftOut(f, Incomplete, "it is damaged or ends too early: "+why.Error())
+	case !sealedByName(f.Name) || recognisable(content):
+		return leftOut(f, NoBackup, why.Error())
+	}
+
+	if against := againstName(f); against != "" {
+		return leftOut(f, NoBackup, "it is "+form+", and "+against)
+	}
+	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts although its content is unknown"}}
+}
+
+// recognisable reports whether a file begins with something that is not encrypted: a form that
+// we can unpack, or words such as the error of the command that should have written it.
+func recognisable(content io.ReaderAt) bool {
+	head := make([]byte, sector)
+	n, _ := content.ReadAt(head, 0) // it is shorter at the end of the file
+	head = head[:n]
+
+	text := !slices.ContainsFunc(head, func(c byte) bool { return c > '~' || c < '\t' })
+	return formOf(head) != nil || text && slices.Contains(head, ' ')
+}
+
+// judgeUnread judges a file that could not be read by its name and size.
+func judgeUnread(f File, err error) verdict {
+	v := verdict{unread: unreadNote(f.Name, err)}
+	switch against := againstName(f); {
+	case likeBackup(f) && v.unread.Reason != Failed:
+	case against != "":
+		v.leftOut = Note{File: f.Name, Reason: NoBackup, Text: "it cannot be read, and " + against}
+	default:
+		v.leftOut = Note{File: f.Name, Reason: Unreadable, Text: err.Error()}
+	}
+	return v
 }
 
 // noted remembers the first error of reading, which says nothing about the file.
@@ -61,11 +121,6 @@ func (n *noted) ReadAt(p []byte, at int64) (int, error) {
 		n.err = cmp.Or(n.err, err)
 	}
 	return count, err
-}
-
-// temporary reports whether the name is one that programs use while they write a file.
-func temporary(name string) bool {
-	return slices.ContainsFunc([]string{partSuffix, ".partial", ".filepart", ".tmp", ".temp", "~"}, func(end string) bool { return strings.HasSuffix(name, end) })
 }
 
 // complete reports whether the file does not end too early, because it is still being

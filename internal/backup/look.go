@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
 	"net"
 	"slices"
 	"strings"
@@ -11,52 +13,29 @@ import (
 	"time"
 )
 
-// unnamed is the name of a cluster that is given with --endpoints only.
-const unnamed = "default"
-
-// Owner is the cluster whose backups are meant. Fields that are not known are zero.
-type Owner struct {
-	Name string // in the configuration
-	ID   string // hexadecimal
-	// Revision is what the cluster had reached at the time Seen. Its backups from
-	// before cannot have later ones.
-	Revision int64
-	Seen     time.Time
-}
-
-// seenMargin covers differences between clocks, and the time that a backup takes.
-const seenMargin = time.Minute
-
-// owns reports whether a backup may be one of the cluster. Without a record, the
-// configuration is right that it is. Two clusters have the same ID if they were
-// created with the same peer URLs and token, so their names must not differ either.
-func (o Owner) owns(r Record) bool {
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	if differ(o.ID, r.ClusterID) {
-		return false
-	}
-	if r.ClusterID != "" && o.ID != "" && (o.Name == unnamed || r.Cluster == unnamed) {
-		return true
-	}
-	return !differ(o.Name, r.Cluster)
-}
-
 // State summarizes the backups of a cluster.
 type State struct {
 	Count       int
 	Last        time.Time // when the newest backup was taken; zero if there is none
 	Size        int64     // of the newest backup, in bytes
-	CountProven int       // backups whose test restore succeeded
+	CountProven int       // backups whose test restore is known to have succeeded
 	Proven      time.Time // when the newest of those was taken; zero if there is none
 	All         []Found   // by name
-	Others      int       // backups at the same place that belong to another cluster
-	Hazards     []Hazard
+
+	LeftOut []Note // the files that do not count, by name
+	Unread  []Note // the files whose content or record is unknown, whether they count or not
+	Hazards []Hazard
+}
+
+// ProofKnown reports whether it is known if any backup has passed a test restore.
+func (s *State) ProofKnown() bool {
+	return s.CountProven > 0 || !slices.ContainsFunc(s.Unread, func(n Note) bool { return n.Reason == NoRecord })
 }
 
 // Found is a backup at a place.
 type Found struct {
 	Name   string // of its file
-	Record Record // has only TakenAt and Size if there is none beside the file
+	Record Record // has only TakenAt and Size if the file has none
 }
 
 // Finder finds backups. It remembers what is in a file until its size or time changes.
@@ -69,56 +48,99 @@ type Finder struct {
 // readers is how many records are read at a time. An object store takes its time for each.
 const readers = 16
 
+// retryAfter is when an object that was denied or archived is tried again. A store charges
+// for each request.
+const retryAfter = time.Hour
+
+// judgement is what is remembered of a file.
 type judgement struct {
-	file   File
-	backup bool
-	seen   time.Time // first
-	tail   string    // see [Record]; "" if it was not read
+	verdict
+
+	file     File
+	seen     time.Time // first
+	read     time.Time // last
+	recorded bool      // only its tail was read, to compare it with its record
+	tail     string    // see [Record]; "" if it is unknown
 
 	unpacked bool   // all of it was read, see inherit
 	content  string // SHA-256 of the database in it; "" if unknown
 }
 
+// finding is what is known of a file.
+type finding struct {
+	judgement
+
+	record    Record
+	recordErr error // why its record could not be read
+}
+
 // Look finds the backups of a cluster at a place: whatever contains a database of etcd,
-// compressed or in an archive, and whatever has a record. Logs, checksums and files that
-// are still being written do not count.
+// compressed or in an archive, whatever has a record, and what cannot be read but looks like a
+// backup. It returns an error, and not an empty state, if backups may be there unseen.
 func (f *Finder) Look(ctx context.Context, at Place, of Owner) (State, error) {
-	files, err := at.List(ctx)
+	files, skipped, err := survey(ctx, at)
 	if err != nil {
 		return State{}, err
 	}
-	listed := map[string]bool{}
+
+	findings, err := f.examineAll(ctx, at, files)
+	if d, local := at.(Directory); local && err == nil { // an object store charges for each download
+		d.inherit(ctx, findings)
+	}
+	f.remember(findings)
+	if err != nil {
+		return State{}, err
+	}
+
+	s := sum(findings, skipped, of)
+	s.Hazards = Hazards(ctx, at, files)
+	if i := slices.IndexFunc(s.LeftOut, func(n Note) bool { return n.Reason == Unreadable }); s.Count == 0 && i >= 0 {
+		return State{}, fmt.Errorf("no backup was found, but there may be some in what cannot be read: %s", s.LeftOut[i].Text)
+	}
+	return s, ctx.Err()
+}
+
+// survey lists the files of a place, and what a directory does not search.
+func survey(ctx context.Context, at Place) (files []File, skipped []Note, err error) {
+	if d, local := at.(Directory); local {
+		return d.survey(ctx)
+	}
+	files, err = at.List(ctx)
+	return files, nil, err
+}
+
+// examineAll returns a finding for each file that is not the record of another one. After an
+// error, those that were not examined are zero.
+func (f *Finder) examineAll(ctx context.Context, at Place, files []File) ([]finding, error) {
+	listed, originals := map[string]bool{}, map[string]bool{}
 	for _, file := range files {
 		listed[file.Name] = true
+		for _, name := range originalNames(file.Name) {
+			originals[name] = true
+		}
 	}
+	files = slices.DeleteFunc(slices.Clone(files), func(file File) bool {
+		name, isRecord := Described(file.Name)
+		return isRecord && (listed[name] || originals[name] || file.Name != beside(at, name).name)
+	})
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	findings := make([]finding, len(files))
 	var all sync.WaitGroup
 	turns := make(chan struct{}, readers)
 	for i, file := range files {
-		if file.Size == 0 || strings.HasSuffix(file.Name, RecordSuffix) {
-			continue
-		}
 		turns <- struct{}{}
 		all.Go(func() {
 			var err error
 			if findings[i], err = f.examine(ctx, at, file, recordsOf(at, file.Name, listed)); err != nil {
-				cancel(err) // the place no longer answers
+				cancel(err)
 			}
 			<-turns
 		})
 	}
 	all.Wait()
-	if d, local := at.(Directory); local { // an object store charges for each download
-		d.inherit(ctx, findings)
-	}
-	s := f.sum(files, findings, of)
-	s.Hazards = Hazards(ctx, at, files)
-	if err := context.Cause(ctx); err != nil {
-		return State{}, err
-	}
-	return s, nil
+	return findings, context.Cause(ctx)
 }
 
 // recordsOf returns where the record of a backup may be. An object store charges for each
@@ -131,75 +153,165 @@ func recordsOf(at Place, name string, listed map[string]bool) []location {
 	return slices.DeleteFunc(all, func(l location) bool { return !listed[l.name] })
 }
 
-// finding is what is known of a file.
-type finding struct {
-	judgement // zero if there is an old record, without a tail
-
-	record Record
-}
-
+// examine returns an error only if the place no longer answers: without one file, the others
+// still count.
 func (f *Finder) examine(ctx context.Context, at Place, file File, records []location) (finding, error) {
-	if len(records) > 0 {
-		if r, _, err := readFirst(ctx, records); err == nil {
-			j := judgement{backup: true}
-			if before := f.known[file.Name]; before.file == file && before.tail != "" {
-				j = before
-			} else if r.Tail != "" {
-				j = judgement{file: file, backup: true, seen: time.Now(), tail: readTail(ctx, at, file)}
-			}
-			if r, err := r.describing(file, j.tail); err == nil && !r.TakenAt.IsZero() {
-				return finding{j, r.dated(file, time.Now())}, nil
-			}
+	if v, obvious := judgeByName(file); obvious {
+		return finding{judgement: judgement{verdict: v, file: file, seen: time.Now()}}, nil
+	}
+
+	r, _, recordErr := readFirst(ctx, records)
+	if down(ctx, recordErr) {
+		return finding{}, recordErr
+	}
+	if recordErr == nil {
+		j, err := f.compare(ctx, at, file, r)
+		if err != nil {
+			return finding{}, err
+		}
+		if r, err := r.describing(file, j.tail); err == nil && !r.TakenAt.IsZero() {
+			return finding{judgement: j, record: r.dated(file, time.Now())}, nil
 		}
 	}
+
 	j, err := f.judge(ctx, at, file)
-	return finding{j, Record{TakenAt: TakenAt(file, j.seen), Size: file.Size}}, err
+	found := finding{judgement: j, record: Record{TakenAt: TakenAt(File{Name: at.Path(file.Name), Time: file.Time}, j.seen), Size: file.Size}}
+	if j.backup() && !errors.Is(recordErr, fs.ErrNotExist) {
+		found.recordErr = recordErr
+	}
+	return found, err
 }
 
-// sum remembers what was found out about the files, and summarizes the backups of a cluster.
-func (f *Finder) sum(files []File, findings []finding, of Owner) State {
-	var all []Found
-	others := 0
-	f.known = make(map[string]judgement, len(files))
-	for i, found := range findings {
-		if !found.seen.IsZero() {
-			f.known[files[i].Name] = found.judgement
-		}
-		switch {
-		case !found.backup:
-		case of.owns(found.record):
-			all = append(all, Found{files[i].Name, found.record})
-		default:
-			others++
-		}
+// down reports whether an error concerns the whole place, and not one file.
+func down(ctx context.Context, err error) bool {
+	if _, local := errors.AsType[*fs.PathError](err); local { // an Errno has the methods of a net.Error
+		return ctx.Err() != nil
 	}
-	s := State{All: of.history(all), Others: others}
-	s.Others += len(all) - len(s.All)
-	for _, f := range s.All {
-		s.add(f.Record)
+	_, network := errors.AsType[net.Error](err)
+	return network || err != nil && ctx.Err() != nil
+}
+
+// recall returns what is remembered of a file, and whether that is still valid.
+func (f *Finder) recall(at Place, file File, recorded bool) (j judgement, valid bool) {
+	now := time.Now()
+	j, known := f.known[file.Name]
+	if !known || j.file != file {
+		return judgement{file: file, seen: now, read: now, recorded: recorded}, false
 	}
-	return s
+
+	// Permissions and storage classes change without a trace in size or time.
+	_, local := at.(onDisk)
+	final := j.unread.Reason == "" || j.unread.Reason == Sealed
+	waiting := !local && j.unread.Reason != Failed && now.Sub(j.read) < retryAfter
+	if j.recorded == recorded && (final || waiting) {
+		return j, true
+	}
+	j.read, j.recorded = now, recorded
+	return j, false
+}
+
+// compare reads the tail of a file that has a record, unless it is known.
+func (f *Finder) compare(ctx context.Context, at Place, file File, r Record) (judgement, error) {
+	j, valid := f.recall(at, file, true)
+	if valid && (j.tail != "" || j.unread.Reason != "") {
+		return j, nil
+	}
+
+	j.verdict, j.tail = verdict{}, ""
+	if r.Tail == "" {
+		return j, nil
+	}
+	var err error
+	j.tail, err = readTail(ctx, at, file)
+	if down(ctx, err) {
+		return judgement{}, err
+	}
+	if err != nil && !errors.Is(err, fs.ErrPermission) { // serve may run as another user, and the record is enough
+		j.unread = unreadNote(file.Name, err)
+	}
+	return j, nil
 }
 
 // judge returns what is known of a file, or else looks into it, one file at a time because
-// some need much memory to unpack. It returns an error only if the place no longer answers:
-// without one file, the others still count.
+// some need much memory to unpack.
 func (f *Finder) judge(ctx context.Context, at Place, file File) (judgement, error) {
-	j, ok := f.known[file.Name]
-	if ok && j.file == file {
+	j, valid := f.recall(at, file, false)
+	if valid {
 		return j, nil
 	}
+
 	f.judging.Lock()
 	defer f.judging.Unlock()
-	now := time.Now()
-	is, err := isBackup(ctx, at, file)
-	if _, network := errors.AsType[net.Error](err); network || err != nil && ctx.Err() != nil {
-		return j, err
+	v, err := judgeContent(ctx, at, file)
+	switch {
+	case down(ctx, err):
+		return judgement{}, err
+	case errors.Is(err, fs.ErrNotExist):
+		return judgement{}, nil // it was removed after it was listed
+	case err != nil:
+		v = judgeUnread(file, err)
 	}
-	if err != nil { // look again next time
-		return judgement{backup: j.backup, seen: now}, nil
+	j.verdict = v
+	return j, nil
+}
+
+// remember keeps what was found out, also by a look that has failed, so that the next one
+// continues where it stopped.
+func (f *Finder) remember(findings []finding) {
+	known := make(map[string]judgement, len(findings))
+	complete := true
+	for _, found := range findings {
+		if found.seen.IsZero() {
+			complete = false
+			continue
+		}
+		known[found.file.Name] = found.judgement
 	}
-	return judgement{file: file, backup: is, seen: now}, nil
+
+	if !complete {
+		for name, j := range f.known {
+			if _, newer := known[name]; !newer {
+				known[name] = j
+			}
+		}
+	}
+	f.known = known
+}
+
+// sum summarizes the backups of a cluster.
+func sum(findings []finding, skipped []Note, of Owner) State {
+	s := State{LeftOut: skipped}
+	for _, n := range skipped {
+		if n.Reason == Unreadable {
+			s.Unread = append(s.Unread, Note{File: n.File, Reason: Failed, Text: n.Text})
+		}
+	}
+
+	var all []Found
+	for _, found := range findings {
+		switch {
+		case found.seen.IsZero():
+			continue
+		case found.backup():
+			all = append(all, Found{found.file.Name, found.record})
+		default:
+			s.LeftOut = append(s.LeftOut, found.leftOut)
+		}
+		if found.unread.Reason != "" {
+			s.Unread = append(s.Unread, found.unread)
+		}
+		if found.recordErr != nil {
+			s.Unread = append(s.Unread, Note{File: found.file.Name, Reason: NoRecord, Text: found.recordErr.Error()})
+		}
+	}
+
+	own, others := of.divide(all)
+	s.All, s.LeftOut = own, append(s.LeftOut, others...)
+	slices.SortStableFunc(s.LeftOut, func(a, b Note) int { return strings.Compare(a.File, b.File) })
+	for _, f := range own {
+		s.add(f.Record)
+	}
+	return s
 }
 
 func (s *State) add(r Record) {
@@ -213,27 +325,6 @@ func (s *State) add(r Record) {
 			s.Proven = r.TakenAt
 		}
 	}
-}
-
-// history returns the backups that can all be from the present history of the cluster,
-// whose revisions never fall. Those of another cluster with the same name and ID, or
-// from before a restore, are left out.
-func (o Owner) history(all []Found) []Found {
-	byTime := slices.Clone(all)
-	slices.SortStableFunc(byTime, func(a, b Found) int { return Compare(a.Record, b.Record) })
-	last, foreign := int64(0), map[string]bool{}
-	for _, f := range byTime {
-		r := f.Record
-		ahead := o.Revision > 0 && r.Revision > o.Revision && r.TakenAt.Add(seenMargin).Before(o.Seen)
-		switch {
-		case r.Revision == 0: // unknown
-		case ahead || r.Revision < last:
-			foreign[f.Name] = true
-		default:
-			last = r.Revision
-		}
-	}
-	return slices.DeleteFunc(all, func(f Found) bool { return foreign[f.Name] })
 }
 
 // Compare orders records by time, and those of the same second by revision.

@@ -30,11 +30,16 @@ func TestOwner(t *testing.T) {
 		"same name, other ID":                    {east, []Record{at("east", one, 1, 100), at("east", other, 2, 200)}, "1"},
 		"same name, ID of the cluster not known": {Owner{Name: "east"}, []Record{at("east", one, 1, 100), at("west", other, 2, 200)}, "1"},
 		"same ID, other name":                    {east, []Record{at("east", one, 1, 100), at("west", one, 2, 200)}, "1"},
+		"renamed":                                {east, []Record{at("alpine", one, 1, 100), at("alpine", one, 2, 200)}, "12"},
+		"renamed twice, and saved since":         {east, []Record{at("alpine", one, 1, 100), at("coastal", one, 2, 150), at("east", one, 3, 200)}, "123"},
+		"other name, and ahead of the cluster":   {east, []Record{at("west", one, 1, 5000)}, ""},
+		"other name, and ahead of later backups": {east, []Record{at("west", one, 1, 240), at("east", one, 2, 200)}, "2"},
+		"other name of the configuration":        {Owner{Name: "east", ID: one, Configured: []string{"east", "west"}}, []Record{at("west", one, 1, 100)}, ""},
 		"taken without the configuration":        {east, []Record{at("default", one, 1, 100), at("default", other, 2, 200)}, "1"},
 		"taken by another tool":                  {east, []Record{at("", "", 1, 0), at("", "", 2, 200)}, "12"},
 		"same name and ID, lower revisions":      {east, []Record{at("east", one, 1, 100), at("east", one, 2, 5), at("east", one, 3, 200), at("east", one, 4, 6)}, "13"},
 		"same name and ID, higher revisions":     {east, []Record{at("east", one, 1, 100), at("east", one, 2, 5000), at("east", one, 3, 200), at("east", one, 4, 6000)}, "13"},
-		"taken after the revision was read":      {Owner{"east", one, 250, east.Seen.AddDate(0, -1, 0)}, []Record{at("east", one, 1, 100), at("east", one, 2, 5000)}, "12"},
+		"taken after the revision was read":      {Owner{Name: "east", ID: one, Revision: 250, Seen: east.Seen.AddDate(0, -1, 0)}, []Record{at("east", one, 1, 100), at("east", one, 2, 5000)}, "12"},
 	} {
 		dir := At(t.TempDir())
 		for i, r := range c.records {
@@ -47,8 +52,14 @@ func TestOwner(t *testing.T) {
 		for _, f := range got.All {
 			names.WriteString(strings.TrimSuffix(f.Name, ".db"))
 		}
-		if err != nil || names.String() != c.want || got.Count != len(c.want) || got.Others != len(c.records)-len(c.want) {
-			t.Errorf("%s: %s and %d others count, want %s: %v", name, &names, got.Others, c.want, err)
+		if err != nil || names.String() != c.want || got.Count != len(c.want) || len(got.LeftOut) != len(c.records)-len(c.want) {
+			t.Errorf("%s: %s count, and not %s; want %s: %v", name, &names, reasons(got.LeftOut), c.want, err)
+		}
+		for _, n := range got.LeftOut {
+			r := c.records[n.File[0]-'1']
+			if (n.Reason == OtherCluster) != differ(c.of.ID, r.ClusterID) || n.Reason == OtherName && !strings.Contains(n.Text, r.Cluster) {
+				t.Errorf("%s: wrong reason: %+v", name, n)
+			}
 		}
 	}
 }
@@ -92,7 +103,7 @@ func TestPlaces(t *testing.T) {
 		for _, f := range files {
 			names = append(names, f.Name)
 		}
-		if !slices.Equal(names, strings.Fields(want)) || err != nil {
+		if !slices.Equal(names, strings.Fields(want)) || (err != nil) != strings.HasPrefix(pattern, "missing") {
 			t.Errorf("%q: %v, %v\nwant %s", pattern, names, err, want)
 		}
 	}

@@ -26,19 +26,27 @@ func Stem(name string) string {
 	return name
 }
 
+// originalNames returns the names that a packed backup may have had before.
+func originalNames(name string) []string {
+	if Stem(name) == name {
+		return nil
+	}
+	return []string{Stem(name), Stem(name) + ".db"}
+}
+
 // inherit gives backups that were packed later the records of their originals, the newest
 // first. A name proves nothing: the whole content must have the SHA-256 in the record.
 func (d Directory) inherit(ctx context.Context, findings []finding) {
 	var packed []*finding
 	for i := range findings {
-		if f := &findings[i]; f.backup && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
+		if f := &findings[i]; f.backup() && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
 			packed = append(packed, f)
 		}
 	}
 	slices.SortFunc(packed, func(a, b *finding) int { return Compare(b.record, a.record) })
 	began := time.Now()
 	for _, f := range packed {
-		for _, original := range []string{Stem(f.file.Name), Stem(f.file.Name) + ".db"} {
+		for _, original := range originalNames(f.file.Name) {
 			r, _, err := readFirst(ctx, locations(d, original))
 			if err != nil || r.SHA256 == "" || r.TakenAt.IsZero() {
 				continue
@@ -48,7 +56,7 @@ func (d Directory) inherit(ctx context.Context, findings []finding) {
 			}
 			if f.content == r.SHA256 {
 				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // they describe the original
-				f.record = r
+				f.record, f.recordErr = r, nil
 				break
 			}
 		}

@@ -32,6 +32,29 @@ func TestPromise(t *testing.T) {
 	}
 }
 
+// TestPromiseCounted: what a release counted as a backup, or as a tested one, still counts.
+func TestPromiseCounted(t *testing.T) {
+	root := usualDirectories(t)
+	kinds, err := os.ReadDir(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	counted := promise.Offer{}
+	for _, kind := range kinds {
+		state, err := new(Finder).Look(t.Context(), At(filepath.Join(root, kind.Name())), usualOwner)
+		if err != nil || state.Count != 1 {
+			t.Errorf("%s: %+v, %v", kind.Name(), state, err)
+			continue
+		}
+		counted.Add(kind.Name()+" counts", "")
+		if state.CountProven == 1 {
+			counted.Add(kind.Name()+" is tested", "")
+		}
+	}
+	promise.Check(t, "counted", counted)
+}
+
 // sample is a record with all fields.
 var sample = Record{
 	Cluster: "prod", ClusterID: "cdf818194e3a8c32", Endpoint: "http://127.0.0.1:2379", Version: "3.7.3", TakenAt: time.Unix(1.7e9, 0).UTC(), By: "root@host",

@@ -24,7 +24,7 @@ func ReadRecord(ctx context.Context, at Place, file File) (Record, error) {
 
 	tail := ""
 	if r.Tail != "" {
-		tail = readTail(ctx, at, file)
+		tail, _ = readTail(ctx, at, file) // if the file may not be read, its size decides
 	}
 	return r.describing(file, tail)
 }
@@ -203,16 +203,14 @@ func (r Record) describing(file File, tail string) (Record, error) {
 	return Record{}, fmt.Errorf("the record of %s describes another file: %w", file.Name, fs.ErrNotExist)
 }
 
-// readTail returns the tail of a file, or "" if it cannot be read: serve may run as another
-// user than the one that takes backups.
-func readTail(ctx context.Context, at Place, file File) string {
+// readTail returns the tail of a file, or "" and an error.
+func readTail(ctx context.Context, at Place, file File) (string, error) {
 	c, err := at.Open(ctx, file.Name)
 	if err != nil {
-		return ""
+		return "", err
 	}
 	defer func() { _ = c.Close() }()
-	tail, _ := Tail(c, file.Size)
-	return tail
+	return Tail(c, file.Size)
 }
 
 // Tail returns [Record.Tail] of a file with that size, in bytes.

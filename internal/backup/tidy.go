@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -14,7 +15,10 @@ import (
 // A Hazard is a set of records that earlier versions wrote, and that mislead another tool.
 type Hazard struct {
 	Records []string // their names at the place
-	Text    string   // what the tool does with them
+	// Backups has the path of a backup in each of their directories, or of a record where none
+	// is left. Checking these moves all records.
+	Backups []string
+	Text    string // what the tool does with them
 
 	tool *tool
 }
@@ -49,10 +53,27 @@ func Hazards(ctx context.Context, at Place, files []File) []Hazard {
 		if names := records[t]; len(names) > 0 && t.danger != "" {
 			text := fmt.Sprintf("records that an earlier version of etcd-monitor wrote (%d, such as %s) endanger the backups of %s, which %s",
 				len(names), at.Path(names[0]), t.name, t.danger)
-			all = append(all, Hazard{names, text, t})
+			all = append(all, Hazard{Records: names, Backups: onePerDirectory(at, names, files), Text: text, tool: t})
 		}
 	}
 	return all
+}
+
+func onePerDirectory(at Place, records []string, files []File) []string {
+	listed := map[string]bool{}
+	for _, f := range files {
+		listed[f.Name] = true
+	}
+
+	chosen := map[string]string{}
+	for _, record := range records {
+		if name, _ := Described(record); listed[name] {
+			chosen[path.Dir(record)] = at.Path(name)
+		} else if chosen[path.Dir(record)] == "" {
+			chosen[path.Dir(record)] = at.Path(record)
+		}
+	}
+	return slices.Sorted(maps.Values(chosen))
 }
 
 // mayBeOurs reports whether a file is a record of ours, or cannot be read at present.
@@ -150,7 +171,9 @@ func RemoveOrphans(ctx context.Context, at Place, name string) error {
 	var candidates []location
 	present := map[string]bool{}
 	for _, f := range files {
-		present[f.Name], present[Stem(f.Name)], present[Stem(f.Name)+".db"] = true, true, true // see inherit
+		for _, name := range append(originalNames(f.Name), f.Name) {
+			present[name] = true
+		}
 		if described, isRecord := Described(f.Name); isRecord && f.Name == hidden(at, described).name {
 			candidates = append(candidates, location{at, f.Name})
 		}

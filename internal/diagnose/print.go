@@ -101,7 +101,7 @@ func sections(r Report) []section {
 	for _, s := range r.Next {
 		following.items = append(following.items, item{text: s.Text, commands: s.Commands})
 	}
-	all = append(all, silent, data, certificates, defectSection(r), upgradeSection(r), lacking, following)
+	all = append(all, silent, data, certificates, backupSection(r), defectSection(r), upgradeSection(r), lacking, following)
 	all = slices.DeleteFunc(all, func(s section) bool { return len(s.table)+len(s.items) == 0 })
 	for _, s := range all {
 		for _, row := range s.table {

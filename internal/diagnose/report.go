@@ -39,6 +39,7 @@ type Report struct {
 	Unreachable []Unreachable       `json:"unreachable"`
 	// Certificates are those of the endpoints and our own, ordered by expiry.
 	Certificates []Certificate `json:"certificates"`
+	Backups      Location      `json:"backups"`
 	Versions     []Finding     `json:"versions"`       // worst first
 	Upgrades     []Upgrade     `json:"upgrades"`       // to the newest version, in this order
 	VersionsAsOf string        `json:"versions_as_of"` // date of the sources for both
@@ -146,7 +147,8 @@ func New(in Input) Report {
 			r.Data.Same = new(!v.Hash.Mismatch.V)
 		}
 	}
-	r.Access, r.Environment, r.Next = access(in), environment(in.Config), next(in)
+	r.Backups = LocationOf(v)
+	r.Access, r.Environment, r.Next = access(in), environment(in.Config), append(next(in), backupSteps(v)...)
 	return r
 }
 

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -23,7 +24,8 @@ const lookTimeout = 5 * time.Minute
 // Backups is the result of the last check of a cluster's backups.
 type Backups struct {
 	backup.State
-	OK bool // the check succeeded; otherwise State is empty
+	OK      bool   // the check succeeded; otherwise State is empty
+	Failure string // why it did not
 	// Proof: the configuration requires test restores.
 	Proof bool
 	List  []store.Backup // newest first
@@ -42,6 +44,9 @@ func (m *monitor) watchBackups(ctx context.Context, wg *sync.WaitGroup) {
 			return time.Second
 		}
 		owner = ownerOf(v, owner)
+		if cfg.Backups.Place != "" {
+			owner.Configured = m.configured()
+		}
 		looked := make(chan *Backups, 1)
 		go func() { looked <- m.lookAtBackups(ctx, cfg.Backups, owner) }()
 		select {
@@ -78,22 +83,15 @@ func (m *monitor) lookAtBackups(ctx context.Context, c config.Backups, of backup
 	if !c.Watched || c.Place == "" {
 		return nil
 	}
-	last := m.lastBackups()
 	state, err := m.look(ctx, c, of)
 	if err != nil {
-		if ctx.Err() == nil && (last == nil || last.OK) { // once, not every minute
-			m.log.Warn("backups cannot be read", "place", c.Place, "err", err)
+		b := &Backups{Proof: c.Proven, Failure: err.Error()}
+		if ctx.Err() == nil {
+			m.logBackups(c.Place, b)
 		}
-		return &Backups{Proof: c.Proven}
+		return b
 	}
-	if state.Others > 0 && (last == nil || last.Others != state.Others) {
-		m.log.Warn("backups of another cluster, or from before a restore, are not counted", "place", c.Place, "count", state.Others, "cluster_id", of.ID)
-	}
-	if len(state.Hazards) > 0 && (last == nil || len(last.Hazards) != len(state.Hazards)) {
-		for _, h := range state.Hazards {
-			m.log.Warn("records endanger the backups of another tool", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
-		}
-	}
+
 	b := &Backups{State: state, OK: true, Proof: c.Proven}
 	for _, f := range state.All {
 		r := f.Record
@@ -102,7 +100,54 @@ func (m *monitor) lookAtBackups(ctx context.Context, c config.Backups, of backup
 		})
 	}
 	slices.SortStableFunc(b.List, func(a, b store.Backup) int { return b.Time.Compare(a.Time) })
+	m.logBackups(c.Place, b)
 	return b
+}
+
+// logBackups logs what has changed since the last check, so that a problem is not repeated
+// every minute.
+func (m *monitor) logBackups(place string, now *Backups) {
+	log, last := m.log.With("place", place), m.lastBackups()
+	if last == nil {
+		last = &Backups{OK: true}
+	}
+	if !now.OK {
+		if last.OK {
+			log.Warn("backups cannot be read", "err", now.Failure)
+		}
+		return
+	}
+	if !last.OK {
+		log.Info("backups can be read again")
+	}
+
+	if len(now.Hazards) != len(last.Hazards) {
+		for _, h := range now.Hazards {
+			log.Warn("records endanger the backups of another tool", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
+		}
+	}
+	for _, g := range newGroups(now.Unread, last.Unread) {
+		level := slog.LevelWarn
+		if g.First.Reason == backup.Sealed {
+			level = slog.LevelInfo
+		}
+		log.Log(context.Background(), level, "files among the backups cannot be read", "reason", g.First.Reason, "count", g.Count, "first", g.First.File, "detail", g.First.Text)
+	}
+	for _, g := range newGroups(now.LeftOut, last.LeftOut) {
+		level := slog.LevelInfo
+		if now.Count == 0 || g.First.Reason.Foreign() {
+			level = slog.LevelWarn
+		}
+		log.Log(context.Background(), level, "files are not counted as backups", "reason", g.First.Reason, "count", g.Count, "first", g.First.File, "detail", g.First.Text)
+	}
+}
+
+// newGroups returns the groups of notes whose size has changed.
+func newGroups(now, last []backup.Note) []backup.Group {
+	before := backup.Groups(last)
+	return slices.DeleteFunc(backup.Groups(now), func(g backup.Group) bool {
+		return slices.ContainsFunc(before, func(b backup.Group) bool { return b.First.Reason == g.First.Reason && b.Count == g.Count })
+	})
 }
 
 // objects is a connection to an object store, with the records that were read.

@@ -1,9 +1,12 @@
 package fleet
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +39,36 @@ func TestLookAtBackups(t *testing.T) {
 	}
 }
 
+// The log has each problem once, with its reason.
+func TestLogOfBackups(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "snapshots")
+	var log strings.Builder
+	m := &monitor{log: slog.New(slog.NewTextHandler(&log, nil))}
+	write := func(name, text string) {
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct{ file, text, want string }{
+		{"", "", "not mounted"},
+		{"a.db", "Error: context deadline exceeded", `level=WARN msg="files are not counted as backups"`},
+		{"a.db.json", `{"cluster_id": "b", "size_bytes": 32, "taken_at": "2026-05-01T03:00:00Z"}`, "reason=other_cluster"},
+		{"b.db.gpg", strings.Repeat("\xff", 999), "reason=sealed"},
+		{"etcd-snapshot-birch-1777604400.json", `{"sha256": "00", "taken_at": "2026-05-01T03:00:00Z"}`, "removes real snapshots"},
+	} {
+		if step.file != "" {
+			write(step.file, step.text)
+		}
+		for _, first := range []bool{true, false} {
+			log.Reset()
+			m.backups = m.lookAtBackups(t.Context(), config.Backups{Place: dir, Watched: true}, backup.Owner{ID: "a"})
+			if first && !strings.Contains(log.String(), step.want) || !first && log.Len() > 0 {
+				t.Errorf("after %q, first time %v: %s", step.file, first, &log)
+			}
+		}
+	}
+}
+
 // TestOwner: the last answers count while no member answers.
 func TestOwner(t *testing.T) {
 	start := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
@@ -44,10 +77,10 @@ func TestOwner(t *testing.T) {
 	}
 	v := cluster.Verdict{Start: start, MainCluster: 0xab, Members: []cluster.Member{member(0xab, 7), member(0xcd, 90), member(0xab, 9), {ClusterID: 0xab}}}
 	want := backup.Owner{Name: "east", ID: cluster.ID(0xab).String(), Revision: 9, Seen: start}
-	if got := ownerOf(v, backup.Owner{Name: "east"}); got != want {
+	if got := ownerOf(v, backup.Owner{Name: "east"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if got := ownerOf(cluster.Verdict{Start: start.Add(time.Hour)}, want); got != want {
+	if got := ownerOf(cluster.Verdict{Start: start.Add(time.Hour)}, want); !reflect.DeepEqual(got, want) {
 		t.Errorf("when no member answers: %+v, want %+v", got, want)
 	}
 }

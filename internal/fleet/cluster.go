@@ -29,11 +29,14 @@ type monitor struct {
 	refills   chan struct{}   // the same for history from the archive
 	size      *size           // of the whole fleet
 	turn      time.Duration   // see size.turn
-	labels    labels
-	quorum    lastQuorum
-	readings  readings
-	recent    recent
-	problems  problems
+
+	configured func() []string // the names of all clusters
+
+	labels   labels
+	quorum   lastQuorum
+	readings readings
+	recent   recent
+	problems problems
 
 	users sync.WaitGroup // callers that are using the monitor, and its background work
 
@@ -67,7 +70,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, e
 	o := f.opts
 	m := &monitor{
 		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), turn: f.size.turn(),
-		opts: o, base: f.base, slots: f.slots, refills: f.refills, size: &f.size,
+		opts: o, base: f.base, slots: f.slots, refills: f.refills, size: &f.size, configured: f.Names,
 		store:  store.New(store.Options{Points: keep.Points, Changes: keep.Changes}),
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}
@@ -203,6 +206,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 		Rounds: m.observer.Rounds(), RPCs: m.observer.Dialer().Calls(),
 		Thresholds: cfg.Thresholds.Effective(v.Voters.V, v.Voters.OK),
 		Labels:     cfg.Labels, Discovery: m.discovery.report(), Backups: backups,
+		BackupsPending: backups == nil && cfg.Backups.Watched && cfg.Backups.Place != "",
 	}
 	view.Disks, view.Usage = m.readings.since(recent)
 	if !v.Start.IsZero() {

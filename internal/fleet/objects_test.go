@@ -35,7 +35,7 @@ func TestLookAtObjects(t *testing.T) {
 	m := &monitor{name: "east", log: slog.New(slog.DiscardHandler)}
 	look := func() *Backups { return m.lookAtBackups(t.Context(), c, backup.Owner{Name: "east"}) }
 	for range 2 { // the second time, the record is known
-		if b := look(); !b.OK || b.Count != 1 || b.CountProven != 1 || b.Others != 1 || !b.Last.Equal(day) {
+		if b := look(); !b.OK || b.Count != 1 || b.CountProven != 1 || len(b.LeftOut) != 1 || !b.Last.Equal(day) {
 			t.Errorf("%+v", b)
 		}
 	}

@@ -30,6 +30,8 @@ type View struct {
 	LabelNames []string          // of the labels of all clusters
 	Discovery  *Discovery        // nil if the endpoints are configured
 	Backups    *Backups          // nil if none are configured, and before the first check
+	// BackupsPending: backups are configured, but their first check has not ended.
+	BackupsPending bool
 
 	// Endpoints are the addresses at which the members last answered, by member.
 	Endpoints    map[cluster.ID]string

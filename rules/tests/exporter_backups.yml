@@ -72,6 +72,19 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdSnapshotUnproven",alertstate="firing",cluster="never",severity="warning",origin="exporter",kind="snapshot_unproven",type="backup"}'}
 
+  - name: records that cannot be read
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_snapshots_unread{cluster="all",reason="record",instance="a:8080",job="etcd-monitor"}', values: '5x40'}
+      - {series: 'etcd_monitor_snapshots_unread{cluster="some",reason="record",instance="a:8080",job="etcd-monitor"}', values: '2x40'}
+      - {series: 'etcd_monitor_snapshots_proven{cluster="some",instance="a:8080",job="etcd-monitor"}', values: '3x40'}
+      - {series: 'etcd_monitor_snapshots_unread{cluster="no proof wanted",reason="sealed",instance="a:8080",job="etcd-monitor"}', values: '5x40'}
+    promql_expr_test:
+      - eval_time: 1h
+        expr: ALERTS{alertname="EtcdSnapshotUnproven"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdSnapshotUnproven",alertstate="firing",cluster="all",severity="warning",origin="exporter",kind="snapshot_unproven",type="backup"}'}
+
   # With a limit of one hour, the last test restore may be seven hours old.
   - name: old backups were tested, new ones were not
     interval: 5m

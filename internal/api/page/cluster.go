@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"net/url"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -176,20 +178,39 @@ func backupFact(view *fleet.View, now time.Time) fact {
 	case b == nil:
 		return f
 	case !b.OK:
-		f.Value, f.Note = unknown, "backups cannot be read"
+		f.Value, f.Note = unknown, "backups cannot be read: "+b.Failure
 		return f
 	case len(b.List) == 0:
-		f.Value, f.Note = "none", "no backup found"
+		f.Value, f.Note = "none", "no backup found"+backupRemarks(b)
 		return f
 	}
 	last := b.List[0]
 	f.Value, f.Note = lasting(now.Sub(last.Time))+" ago", cluster.Bytes(float64(last.Size))
 	if !last.Proven.IsZero() {
 		f.Note += ", tested by a restore"
-	} else if b.Proof {
+	} else if b.Proof && b.ProofKnown() {
 		f.Note += ", not tested"
 	}
+	f.Note += backupRemarks(b)
 	return f
+}
+
+// backupRemarks names what could not be read or is not counted, without the usual logs and
+// checksums beside the backups.
+func backupRemarks(b *fleet.Backups) string {
+	var text strings.Builder
+	for _, g := range backup.Groups(b.Unread) {
+		fmt.Fprintf(&text, "; %d not read (%s)", g.Count, g.First.Reason)
+	}
+	for _, g := range backup.Groups(b.LeftOut) {
+		if b.Count == 0 || g.First.Reason.Foreign() {
+			fmt.Fprintf(&text, "; %d left out (%s)", g.Count, g.First.Reason)
+		}
+	}
+	for _, h := range b.Hazards {
+		fmt.Fprintf(&text, "; %s", h.Text)
+	}
+	return text.String()
 }
 
 func quorumFact(view *fleet.View) fact {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
@@ -288,7 +289,9 @@ func TestBackupFact(t *testing.T) {
 		want    string
 	}{
 		{nil, " "},
-		{&fleet.Backups{}, unknown + " backups cannot be read"},
+		{&fleet.Backups{Failure: "refused"}, unknown + " backups cannot be read: refused"},
+		{&fleet.Backups{OK: true, State: backup.State{LeftOut: []backup.Note{{Reason: backup.Incomplete}}}}, "none no backup found; 1 left out (incomplete)"},
+		{&fleet.Backups{OK: true, List: []store.Backup{last}, State: backup.State{Count: 1, Unread: []backup.Note{{Reason: backup.Archived}}}}, "3 h ago 5.0 MiB; 1 not read (archived)"},
 		{&fleet.Backups{OK: true}, "none no backup found"},
 		{&fleet.Backups{OK: true, List: []store.Backup{last}}, "3 h ago 5.0 MiB"},
 		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{last, proven}}, "3 h ago 5.0 MiB, not tested"},

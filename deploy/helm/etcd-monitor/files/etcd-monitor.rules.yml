@@ -774,7 +774,7 @@ groups:
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
         annotations:
-          summary: 'There is no backup of etcd cluster {{ $labels.cluster }}.'
+          summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
           description: >-
             The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
@@ -787,6 +787,9 @@ groups:
           max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
           and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
           or
+          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
+          or
           time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
           > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
           and on (cluster)
@@ -797,7 +800,7 @@ groups:
         annotations:
           summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
           description: >-
-            There are backups of {{ $labels.cluster }}, but none of the recent ones was restored for a test.
+            There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
