@@ -1,6 +1,7 @@
 package cluster
 
-// Opt is a value that may be unknown. The zero Opt is unknown.
+// Opt is a value that may be unknown. The zero Opt is unknown. Each way to read it makes the
+// caller say what happens then, so that unknown is never taken for "no" or 0 by accident.
 type Opt[T any] struct {
 	V  T
 	OK bool
@@ -8,3 +9,20 @@ type Opt[T any] struct {
 
 // Known returns an Opt that holds v.
 func Known[T any](v T) Opt[T] { return Opt[T]{V: v, OK: true} }
+
+// Get returns the value, and whether it is known.
+func (o Opt[T]) Get() (value T, known bool) { return o.V, o.OK }
+
+// Or returns the value, or fallback if it is unknown.
+func (o Opt[T]) Or(fallback T) T {
+	if !o.OK {
+		return fallback
+	}
+	return o.V
+}
+
+// IsTrue reports whether a fact is known to be true. Its negation includes the unknown.
+func IsTrue(o Opt[bool]) bool { return o.OK && o.V }
+
+// IsFalse reports whether a fact is known to be false. Its negation includes the unknown.
+func IsFalse(o Opt[bool]) bool { return o.OK && !o.V }
