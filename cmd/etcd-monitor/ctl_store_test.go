@@ -110,10 +110,18 @@ func (l storeLab) look(ctx context.Context, t *testing.T, url string, _ *s3test.
 	at, err := objectstore.Find("s3://etcd/east", config.ObjectStore{Endpoint: url})
 	etcdtest.OK(t, err)
 	state, err := new(backup.Finder).Look(ctx, at, backup.Owner{Name: "east"})
-	if err == nil && state.Count != 3 {
-		t.Errorf("%d backups instead of 3, and no error: %+v", state.Count, state)
+	if err != nil {
+		return err
 	}
-	return err
+	if len(state.Unread) > 0 {
+		return fmt.Errorf("unread: %+v", state.Unread)
+	}
+
+	recorded := slices.DeleteFunc(state.All, func(f backup.Found) bool { return f.Record.Cluster == "" })
+	if state.Count != 3 || len(recorded) != 2 {
+		t.Errorf("%d backups instead of 3, %d records instead of 2, and no reason", state.Count, len(recorded))
+	}
+	return nil
 }
 
 var savedAt = regexp.MustCompile(`Snapshot saved at s3://etcd/(.*)`)
