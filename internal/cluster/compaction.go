@@ -25,34 +25,41 @@ type Compaction struct {
 
 // CompactionOf returns the compactions that the digests show. It is unknown before etcd 3.5.
 func CompactionOf(digests []Digest) Opt[Compaction] {
-	var c Opt[Compaction]
+	var c Compaction
+	reported := false
 	perSecond := 0.0 // each request reaches one member, but all members compact
 	for _, d := range digests {
-		last, start := d.Value("last_compaction_timestamp_seconds"), d.Value("start_time_seconds")
-		if !last.OK || !start.OK {
+		last, lastKnown := d.Value("last_compaction_timestamp_seconds").Get()
+		start, startKnown := d.Value("start_time_seconds").Get()
+		if !lastKnown || !startKnown {
 			continue
 		}
-		c.OK = true
-		if began := moment(start.V); c.V.Started.IsZero() || began.Before(c.V.Started) {
-			c.V.Started = began
+
+		reported = true
+		if began := moment(start); c.Started.IsZero() || began.Before(c.Started) {
+			c.Started = began
 		}
-		if last.V <= start.V {
+		if last <= start {
 			continue
 		}
-		if at := moment(last.V); at.After(c.V.Last) {
-			c.V.Last = at
+		if at := moment(last); at.After(c.Last) {
+			c.Last = at
 		}
 		for _, v := range d.Values {
 			if v.Name == "grpc_requests_total" && slices.Equal(v.Labels, []string{"etcdserverpb.KV", "Compact", "OK"}) {
-				c.V.Requests += v.Value
-				perSecond += v.Value / (last.V - start.V)
+				c.Requests += v.Value
+				perSecond += v.Value / (last - start)
 			}
 		}
 	}
-	if perSecond > 0 {
-		c.V.Interval = seconds(1 / perSecond)
+
+	if !reported {
+		return Opt[Compaction]{}
 	}
-	return c
+	if perSecond > 0 {
+		c.Interval = seconds(1 / perSecond)
+	}
+	return Known(c)
 }
 
 func moment(unix float64) time.Time { return time.Unix(int64(unix), 0) }

@@ -53,11 +53,18 @@ func (d Digest) Value(name string) Opt[float64] {
 // same member. It is unknown if either digest lacks the counter, or if the counter
 // was reset because the member restarted.
 func (d Digest) Increase(since Digest, name string) Opt[float64] {
-	from, to := since.Value(name), d.Value(name)
-	if !from.OK || !to.OK || to.V < from.V {
+	return CounterIncrease(since.Value(name), d.Value(name))
+}
+
+// CounterIncrease is how much a counter grew between two readings. It is unknown if
+// either of them is, or if the counter was reset.
+func CounterIncrease(before, after Opt[float64]) Opt[float64] {
+	from, fromKnown := before.Get()
+	to, toKnown := after.Get()
+	if !fromKnown || !toKnown || to < from {
 		return Opt[float64]{}
 	}
-	return Known(to.V - from.V)
+	return Known(to - from)
 }
 
 // DigestIncrease is how much a histogram grew between two digests.

@@ -177,13 +177,13 @@ func stateOf(reasons []HealthReason) HealthState {
 func memberState(m *Member, reasons []HealthReason) HealthState {
 	state := stateOf(reasons)
 	switch {
-	case m.Up.OK && !m.Up.V, m.Partition.V:
+	case IsFalse(m.Up), IsTrue(m.Partition):
 		return Unhealthy
 	case state != Healthy || m.Learner:
 		return state
 	case !m.Confirmed.OK:
 		return HealthUnknown
-	case !m.Confirmed.V:
+	case IsFalse(m.Confirmed):
 		return Degraded
 	}
 	return Healthy
@@ -204,11 +204,11 @@ func (a *assessment) add(code string, s Severity, member, alert, format string, 
 
 func (a *assessment) quorum() {
 	v := &a.Verdict
-	if v.SplitBrain.Leaders.V {
+	if IsTrue(v.SplitBrain.Leaders) {
 		a.add("split_brain", Critical, "", "EtcdSplitBrain",
 			"Two leaders are serving at the same time: the cluster has split in two, and the data of the halves is diverging.")
 	}
-	if v.SplitBrain.ClusterID.V {
+	if IsTrue(v.SplitBrain.ClusterID) {
 		a.add("cluster_id_mismatch", Critical, "", "EtcdClusterIDMismatch",
 			"The endpoints belong to %d different clusters.", len(v.ClusterIDs))
 	}
@@ -218,11 +218,11 @@ func (a *assessment) quorum() {
 	case !v.HasQuorum.OK:
 		a.add("quorum_unknown", SeverityUnknown, "", "",
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(unknownTexts[v.QuorumUnknown], string(v.QuorumUnknown)))
-	case !v.HasQuorum.V:
+	case IsFalse(v.HasQuorum):
 		a.add("quorum_lost", Critical, "", "EtcdQuorumLost",
 			"The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
 	}
-	if a.Diverged.V {
+	if IsTrue(a.Diverged) {
 		a.add("data_inconsistent", Critical, "", "EtcdDataInconsistent", "Members hold different data at the same revision.")
 	}
 }
@@ -255,21 +255,25 @@ var unknownTexts = map[Unknown]string{
 // tolerance checks how many more members the cluster can lose, if it has a quorum.
 func (a *assessment) tolerance() {
 	v := &a.Verdict
-	if !v.HasQuorum.V {
+	if !IsTrue(v.HasQuorum) { // A lost or unknown quorum is a reason of its own.
 		return
 	}
+
+	voters, votersKnown := v.Voters.Get()
+	tolerance, toleranceKnown := v.FailureTolerance.Get()
+	up, upKnown := v.VotersUp.Get()
 	switch {
-	case !v.Voters.OK:
+	case !votersKnown:
 		a.add("members_unknown", SeverityUnknown, "", "",
 			"The cluster has a quorum, but no member returned the member list, so it is not known how many members it can lose.")
-	case !v.FailureTolerance.OK:
+	case !toleranceKnown:
 		a.add("tolerance_unknown", SeverityUnknown, "", "",
-			"The cluster has a quorum, but it is not known how many members it can lose: the state of some of the %d voting members is unknown.", v.Voters.V)
-	case v.FailureTolerance.V < 1 && v.Voters.V > 1:
+			"The cluster has a quorum, but it is not known how many members it can lose: the state of some of the %d voting members is unknown.", voters)
+	case tolerance < 1 && voters > 1:
 		a.add("no_fault_tolerance", Warning, "", "EtcdNoFaultTolerance", "The cluster has a quorum, but cannot afford to lose another member.")
-	case v.VotersUp.OK && v.VotersUp.V < min(a.Limits.AvailableVoters, v.Voters.V):
+	case upKnown && up < min(a.Limits.AvailableVoters, voters):
 		a.add("too_few_members", Warning, "", "EtcdNoFaultTolerance",
-			"%d of %d voting members answer, but min_available_nodes requires %d.", v.VotersUp.V, v.Voters.V, a.Limits.AvailableVoters)
+			"%d of %d voting members answer, but min_available_nodes requires %d.", up, voters, a.Limits.AvailableVoters)
 	}
 }
 
@@ -280,19 +284,19 @@ func (a *assessment) member(m *Member) {
 	switch {
 	case !m.Started:
 		a.add("member_unstarted", Warning, m.Label, "EtcdMemberUnstarted", "Member %s was added and has never started.", m.Label)
-	case m.Up.OK && !m.Up.V:
+	case IsFalse(m.Up):
 		a.add("member_down", Warning, m.Label, "EtcdMemberDown", "Member %s does not answer.", m.Label)
-	case m.Partition.V:
+	case IsTrue(m.Partition):
 		a.add("partition_suspected", Warning, m.Label, "EtcdNetworkPartition",
 			"Member %s answers, but appears to be cut off from its peers.", m.Label)
-	case !m.Up.OK && !m.Confirmed.V:
+	case !m.Up.OK && !IsTrue(m.Confirmed):
 		a.add("member_unknown", SeverityUnknown, m.Label, "",
 			"It is not known whether member %s is up: it was never reached, or it rejects our requests.", m.Label)
-	case m.Learner || !a.Verdict.HasQuorum.V: // it cannot serve linearizable reads anyway
+	case m.Learner || !IsTrue(a.Verdict.HasQuorum): // It cannot serve linearizable reads, or the quorum is the reason.
 	case !m.Confirmed.OK:
 		a.add("member_unconfirmed", SeverityUnknown, m.Label, "",
 			"Member %s answers, but it is not known whether it can serve linearizable reads.", m.Label)
-	case !m.Confirmed.V:
+	case IsFalse(m.Confirmed):
 		a.add("member_unconfirmed", Warning, m.Label, "", "Member %s answers, but cannot serve linearizable reads.", m.Label)
 	}
 }
@@ -323,10 +327,15 @@ func (a *assessment) release(m *Member) {
 }
 
 func (a *assessment) database(m *Member) {
-	if m.Status == nil || !m.Status.DBSize.OK {
+	if m.Status == nil {
 		return
 	}
-	size, limits := float64(m.Status.DBSize.V), a.Limits
+	allocated, known := m.Status.DBSize.Get()
+	if !known {
+		return
+	}
+
+	size, limits := float64(allocated), a.Limits
 	if limits.DatabaseSize > 0 && size > limits.DatabaseSize {
 		a.add("database_too_large", Warning, m.Label, "EtcdDatabaseNearQuota",
 			"The database of member %s is %s, which exceeds the limit of %s.", m.Label, Bytes(size), Bytes(limits.DatabaseSize))
@@ -343,7 +352,7 @@ func (a *assessment) database(m *Member) {
 		a.add("database_near_quota", Warning, m.Label, "EtcdDatabaseNearQuota", near, m.Label, Percent(used), Bytes(quota.Bytes))
 	case used > fillingFrom:
 		growth, ok := a.Growth[m.ID]
-		if left := SecondsToQuota(m.Status.DBSize.V, quota.Bytes, growth); ok && left < fillingWithin.Seconds() {
+		if left := SecondsToQuota(allocated, quota.Bytes, growth); ok && left < fillingWithin.Seconds() {
 			a.add("database_filling_up", Warning, m.Label, "EtcdDatabaseFillingUp",
 				"The database of member %s will reach its quota in %s at the current rate of growth.", m.Label, span(seconds(left)))
 		}
@@ -353,16 +362,16 @@ func (a *assessment) database(m *Member) {
 func (a *assessment) disk(m *Member) {
 	disk, limits := a.Disks[m.ID], a.Limits
 	const fsync = "The disk of member %s is slow: 1 in 100 WAL fsyncs takes %s or longer."
-	switch p99 := disk.WALFsync; {
-	case !p99.OK:
-	case limits.WALFsyncCritical > 0 && p99.V > limits.WALFsyncCritical:
-		a.add("wal_fsync_slow", Critical, m.Label, "EtcdWALFsyncSlow", fsync, m.Label, span(seconds(p99.V)))
-	case limits.WALFsyncWarning > 0 && p99.V > limits.WALFsyncWarning:
-		a.add("wal_fsync_slow", Warning, m.Label, "EtcdWALFsyncSlow", fsync, m.Label, span(seconds(p99.V)))
+	switch p99, known := disk.WALFsync.Get(); {
+	case !known:
+	case limits.WALFsyncCritical > 0 && p99 > limits.WALFsyncCritical:
+		a.add("wal_fsync_slow", Critical, m.Label, "EtcdWALFsyncSlow", fsync, m.Label, span(seconds(p99)))
+	case limits.WALFsyncWarning > 0 && p99 > limits.WALFsyncWarning:
+		a.add("wal_fsync_slow", Warning, m.Label, "EtcdWALFsyncSlow", fsync, m.Label, span(seconds(p99)))
 	}
-	if p99 := disk.BackendCommit; p99.OK && limits.BackendCommit > 0 && p99.V > limits.BackendCommit {
+	if p99, known := disk.BackendCommit.Get(); known && limits.BackendCommit > 0 && p99 > limits.BackendCommit {
 		a.add("backend_commit_slow", Warning, m.Label, "EtcdBackendCommitSlow",
-			"The disk of member %s is slow: 1 in 100 backend commits takes %s or longer.", m.Label, span(seconds(p99.V)))
+			"The disk of member %s is slow: 1 in 100 backend commits takes %s or longer.", m.Label, span(seconds(p99)))
 	}
 }
 
@@ -374,14 +383,14 @@ func (a *assessment) watchers(m *Member) {
 }
 
 func (a *assessment) compaction() {
-	c := a.Compaction
-	if !c.OK || !c.V.Stopped(a.Now) {
+	c, known := a.Compaction.Get()
+	if !known || !c.Stopped(a.Now) {
 		return
 	}
 	const format = "2006-01-02 15:04 UTC"
-	last, since := "The last compaction was at "+c.V.Last.UTC().Format(format), c.V.Last
-	if c.V.Last.IsZero() {
-		last, since = "There was none since the members started at "+c.V.Started.UTC().Format(format), c.V.Started
+	last, since := "The last compaction was at "+c.Last.UTC().Format(format), c.Last
+	if c.Last.IsZero() {
+		last, since = "There was none since the members started at "+c.Started.UTC().Format(format), c.Started
 	}
 	a.add("compaction_stopped", Warning, "", "EtcdCompactionStalled",
 		"Kubernetes has stopped compacting the cluster, so old revisions fill the database. %s.", last)

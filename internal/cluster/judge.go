@@ -127,12 +127,12 @@ func (v *Verdict) countMembers(r roster, list trustedList) {
 			continue
 		}
 		voters++
-		if is := s.up(); is.OK && is.V {
+		if is := s.up(); IsTrue(is) {
 			up++
 		} else if !is.OK && s.started {
 			upKnown = false
 		}
-		if is, _ := s.confirmed(); is.OK && is.V {
+		if is, _ := s.confirmed(); IsTrue(is) {
 			confirmed++
 		} else if !is.OK {
 			confirmedKnown = false
@@ -145,10 +145,11 @@ func (v *Verdict) countMembers(r roster, list trustedList) {
 	}
 	if confirmedKnown && v.HasQuorum.OK { // otherwise reads may have failed because of our own network
 		v.VotersConfirmed = Known(confirmed)
-		v.FailureTolerance = Known(confirmed - QuorumSize(voters))
-		if v.HasQuorum.V { // one read proved it, even if other reads of the round failed
-			v.FailureTolerance.V = max(v.FailureTolerance.V, 0)
+		tolerance := confirmed - QuorumSize(voters)
+		if IsTrue(v.HasQuorum) { // one read proved it, even if other reads of the round failed
+			tolerance = max(tolerance, 0)
 		}
+		v.FailureTolerance = Known(tolerance)
 	}
 }
 
@@ -165,16 +166,21 @@ func (v *Verdict) lags() {
 	var newest int64
 	for _, m := range v.Members {
 		if m.Status != nil {
-			top, newest = max(top, m.Status.RaftIndex.V), max(newest, m.Status.Revision.V)
+			top, newest = max(top, m.Status.RaftIndex.Or(top)), max(newest, m.Status.Revision.Or(newest))
 		}
 	}
 	for i := range v.Members {
 		m := &v.Members[i]
-		if m.Status == nil || !m.Status.Applied.OK || top == 0 {
+		if m.Status == nil || top == 0 {
 			continue
 		}
-		lag := top - min(top, m.Status.Applied.V)
-		if lag > catchUp && m.Status.Revision.OK && m.Status.Revision.V == newest {
+		applied, known := m.Status.Applied.Get()
+		if !known {
+			continue
+		}
+
+		lag := top - min(top, applied)
+		if lag > catchUp && m.Status.Revision == Known(newest) {
 			st := *m.Status // the answer stays as it is
 			st.Applied = Opt[uint64]{}
 			m.Status = &st

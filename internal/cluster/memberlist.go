@@ -80,7 +80,7 @@ func progressOf(answers []Answer, id Identity) (confirmed bool, applied uint64) 
 		}
 		confirmed = confirmed || a.confirmed()
 		if a.Status != nil {
-			applied = max(applied, a.Status.Applied.V)
+			applied = max(applied, a.Status.Applied.Or(applied))
 		}
 	}
 	return confirmed, applied

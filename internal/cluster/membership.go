@@ -15,7 +15,7 @@ type Membership struct {
 
 // Membership returns the part of the verdict that is about membership.
 func (v Verdict) Membership() Membership {
-	m := Membership{Main: v.MainCluster, List: v.List, Confirmed: v.MembershipStale.OK && !v.MembershipStale.V}
+	m := Membership{Main: v.MainCluster, List: v.List, Confirmed: IsFalse(v.MembershipStale)}
 	for i := range v.Members {
 		if v.Members[i].covered {
 			m.covered = append(m.covered, v.Members[i].ID)

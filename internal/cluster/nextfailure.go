@@ -6,31 +6,34 @@ import "fmt"
 // if the quorum is lost already, what it takes to regain it. It is empty before the
 // first round, and if no member answers and the state of the quorum is unknown.
 func (v *Verdict) NextFailure() string {
+	tolerance, toleranceKnown := v.FailureTolerance.Get()
 	switch {
 	case v.Start.IsZero(), !v.Up && !v.HasQuorum.OK:
 		return ""
-	case !v.HasQuorum.OK, !v.Voters.OK, v.HasQuorum.V && !v.FailureTolerance.OK:
+	case !v.HasQuorum.OK, !v.Voters.OK, IsTrue(v.HasQuorum) && !toleranceKnown:
 		return "It is not known what one more failure would do."
-	case !v.HasQuorum.V:
+	case IsFalse(v.HasQuorum):
 		return v.missing()
-	case v.Voters.V == 1:
+	case v.Voters == Known(1):
 		return "This is the only voting member. If it fails, the cluster is down."
-	case v.FailureTolerance.V < 1:
+	case tolerance < 1:
 		return "If one more member fails, the quorum is lost: writes and linearizable reads will fail."
-	case v.FailureTolerance.V == 1:
+	case tolerance == 1:
 		return "The cluster survives one more failure. If two members fail, the quorum is lost."
 	}
-	return fmt.Sprintf("The cluster survives one more failure. The quorum is lost when %d members fail.", v.FailureTolerance.V+1)
+	return fmt.Sprintf("The cluster survives one more failure. The quorum is lost when %d members fail.", tolerance+1)
 }
 
 // missing says what a cluster without a quorum needs to regain it.
 func (v *Verdict) missing() string {
 	const stopped = "Writes and linearizable reads fail until "
-	switch short := v.QuorumSize.V - v.VotersUp.V; {
-	case !v.VotersUp.OK || !v.QuorumSize.OK:
+	needed, neededKnown := v.QuorumSize.Get()
+	up, upKnown := v.VotersUp.Get()
+	switch short := needed - up; {
+	case !upKnown || !neededKnown:
 		return stopped + "a majority of the voting members can reach each other again."
 	case short <= 0:
-		return stopped + fmt.Sprintf("%d voting members can reach each other. Enough of them are running.", v.QuorumSize.V)
+		return stopped + fmt.Sprintf("%d voting members can reach each other. Enough of them are running.", needed)
 	case short == 1:
 		return stopped + "one more voting member is back."
 	default:

@@ -17,10 +17,12 @@ func (v *Verdict) partitions(r roster) {
 			continue
 		}
 		reached++
-		if is, _ := s.confirmed(); is.OK && !is.V {
+		if is, _ := s.confirmed(); IsFalse(is) {
 			lost++
 		}
 	}
+
+	needed, neededKnown := v.QuorumSize.Get()
 	for i, s := range r.seen {
 		st := s.best.Status
 		is, _ := s.confirmed()
@@ -28,15 +30,30 @@ func (v *Verdict) partitions(r roster) {
 			continue
 		}
 		switch p := &v.Members[i].Partition; {
-		case is.V:
+		case IsTrue(is):
 			*p = Known(false)
-		case v.HasQuorum.V: // so another member is confirmed
-			*p = Known(st.Leader == 0 || st.Term < v.Term.V && st.Leader != s.id.Member)
-		case !v.QuorumSize.OK:
-		case lost >= v.QuorumSize.V:
+		case IsTrue(v.HasQuorum): // so another member is confirmed
+			*p = v.leftBehind(st)
+		case !neededKnown:
+		case lost >= needed:
 			*p = Known(true)
-		case reached < v.QuorumSize.V:
+		case reached < needed:
 			*p = Known(false)
 		}
 	}
+}
+
+// leftBehind reports whether a member has no leader, or follows one of an older term. The
+// current term is unknown if the members that have a quorum do not reveal it.
+func (v *Verdict) leftBehind(st *Status) Opt[bool] {
+	term, termKnown := v.Term.Get()
+	switch {
+	case st.Leader == 0:
+		return Known(true)
+	case st.Leader == st.MemberID:
+		return Known(false)
+	case !termKnown:
+		return Opt[bool]{}
+	}
+	return Known(st.Term < term)
 }

@@ -117,17 +117,21 @@ func (v *Verdict) leadership(o Observation, main ID) {
 			term = a.Status.Term
 		}
 		if term > 0 {
-			v.Term = Known(max(v.Term.V, term))
+			v.Term = Known(max(v.Term.Or(term), term))
 		}
 		if c, ok := a.Claim(); ok && (v.Leader.Leader == 0 || c.Term > v.Leader.Term) {
 			v.Leader = c
 		}
 	}
+
+	claims := 0
 	for i := range v.Members {
-		is := v.Members[i].IsLeader
-		v.LeaderClaims.OK = v.LeaderClaims.OK || is.OK
-		if is.V {
-			v.LeaderClaims.V++
+		leads, known := v.Members[i].IsLeader.Get()
+		if leads {
+			claims++
+		}
+		if known {
+			v.LeaderClaims = Known(claims)
 		}
 	}
 }

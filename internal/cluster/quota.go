@@ -40,14 +40,17 @@ func QuotaOfFlag(v float64) Opt[float64] {
 // source that has it: Status, the member's own metrics, our configuration (in bytes, 0
 // if not set). It is unknown if the member did not answer.
 func QuotaOf(st *Status, metrics Opt[float64], configured int64) Opt[Quota] {
-	switch {
-	case st == nil:
+	if st == nil {
 		return Opt[Quota]{}
-	case st.Quota.OK:
-		return Known(Quota{st.Quota.V, QuotaFromStatus})
-	case metrics.OK:
-		return Known(Quota{metrics.V, QuotaFromMetrics})
-	case configured > 0:
+	}
+
+	if bytes, known := st.Quota.Get(); known {
+		return Known(Quota{bytes, QuotaFromStatus})
+	}
+	if bytes, known := metrics.Get(); known {
+		return Known(Quota{bytes, QuotaFromMetrics})
+	}
+	if configured > 0 {
 		return Known(Quota{float64(configured), QuotaFromConfig})
 	}
 	return Opt[Quota]{}

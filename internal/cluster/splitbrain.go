@@ -22,12 +22,12 @@ func SecondLook(o Observation) []string {
 			claims[c] = true
 			ask = append(ask, a.Endpoint)
 		}
-		if a.Read.Outcome == ReadServed && a.Read.Revision.OK {
+		if revision, known := a.Read.Revision.Get(); known && a.Read.Outcome == ReadServed {
 			id := a.Identity()
 			if revisions[id] == nil {
 				revisions[id] = map[int64]bool{}
 			}
-			revisions[id][a.Read.Revision.V] = true
+			revisions[id][revision] = true
 		}
 	}
 	if len(claims) > 1 {
@@ -119,10 +119,13 @@ func behind(o Observation, a, b Answer) bool {
 		return false
 	}
 	again, ok := second(o, b.Endpoint)
-	return ok && again.Identity() == b.Identity() &&
-		a.Read.Outcome == ReadServed && a.Read.Revision.OK &&
-		again.Read.Outcome == ReadServed && again.Read.Revision.OK &&
-		again.Read.Revision.V < a.Read.Revision.V
+	if !ok || again.Identity() != b.Identity() || a.Read.Outcome != ReadServed || again.Read.Outcome != ReadServed {
+		return false
+	}
+
+	earlier, earlierKnown := a.Read.Revision.Get()
+	later, laterKnown := again.Read.Revision.Get()
+	return earlierKnown && laterKnown && later < earlier
 }
 
 // cloneOf numbers the answers that have the same identity but different histories: a

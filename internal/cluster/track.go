@@ -62,7 +62,7 @@ func (t Track) Next(v Verdict) (Track, []Change) {
 		}
 		t.leader = c
 	}
-	if v.MembershipStale.OK && !v.MembershipStale.V {
+	if IsFalse(v.MembershipStale) {
 		switch {
 		case t.list == nil:
 		case t.id != v.MainCluster:

@@ -72,7 +72,7 @@ func ownerOf(v cluster.Verdict, before backup.Owner) backup.Owner {
 	o := backup.Owner{Name: before.Name, ID: v.MainCluster.String(), Seen: v.Start}
 	for i := range v.Members {
 		if m := &v.Members[i]; m.Status != nil && m.ClusterID == v.MainCluster {
-			o.Revision = max(o.Revision, m.Status.Revision.V)
+			o.Revision = max(o.Revision, m.Status.Revision.Or(o.Revision))
 		}
 	}
 	return o

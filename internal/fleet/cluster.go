@@ -204,7 +204,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
 		Digests: m.digests(recent, labels), Kubernetes: kubernetes, Hash: hash,
 		Rounds: m.observer.Rounds(), RPCs: m.observer.Dialer().Calls(),
-		Thresholds: cfg.Thresholds.Effective(v.Voters.V, v.Voters.OK),
+		Thresholds: cfg.Thresholds.Effective(v.Voters.Get()),
 		Labels:     cfg.Labels, Discovery: m.discovery.report(), Backups: backups,
 		BackupsPending: backups == nil && cfg.Backups.Watched && cfg.Backups.Place != "",
 	}
@@ -224,7 +224,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 	down := map[cluster.ID]bool{} // the latency of a member that is down would be an old one
 	for i := range v.Members {
-		down[v.Members[i].ID] = v.Members[i].Up.OK && !v.Members[i].Up.V
+		down[v.Members[i].ID] = cluster.IsFalse(v.Members[i].Up)
 	}
 	for _, l := range sum.Latency {
 		if label, ok := labels[l.Member]; ok && !down[l.Member] {

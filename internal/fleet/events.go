@@ -62,7 +62,9 @@ func newEvent(kind store.EventType, member, message string, attrs ...slog.Attr) 
 		e.attrs = append([]slog.Attr{slog.String("member", member)}, attrs...)
 	}
 	for _, a := range attrs {
-		e.Data[a.Key] = a.Value.Any()
+		if a.Key != "" {
+			e.Data[a.Key] = a.Value.Any()
+		}
 	}
 	return e
 }
@@ -166,7 +168,7 @@ func (t transition) first() []event {
 		message += ", version " + version
 	}
 	return []event{newEvent(store.ClusterConnected, "", message,
-		slog.Int("members", len(v.Members)), slog.Int("voters", v.Voters.V), slog.Bool("quorum", v.HasQuorum.V),
+		slog.Int("members", len(v.Members)), optAttr("voters", v.Voters), optAttr("quorum", v.HasQuorum),
 		slog.String("leader", leader), slog.String("version", version))}
 }
 
@@ -260,18 +262,31 @@ func (t transition) membershipEvents(c cluster.Change) []event {
 }
 
 func (t transition) quorumEvents() []event {
-	v, before := t.after, t.quorum.HasQuorum
-	if !v.HasQuorum.OK || !v.Start.After(t.quorum.Start) || v.HasQuorum.V == (before.V || !before.OK) {
+	v := t.after
+	has, known := v.HasQuorum.Get()
+	had := t.quorum.HasQuorum.Or(true) // A first verdict is an event only if the quorum is lost.
+	if !known || !v.Start.After(t.quorum.Start) || has == had {
 		return nil
 	}
 	kind, message := store.QuorumLost, "The quorum is lost"
-	if v.HasQuorum.V {
+	if has {
 		kind, message = store.QuorumRestored, "The quorum is back"
 	}
-	if v.VotersUp.OK && v.Voters.OK {
-		message += fmt.Sprintf(": %d of %s up", v.VotersUp.V, cluster.Count(v.Voters.V, "voter"))
+	up, upKnown := v.VotersUp.Get()
+	voters, votersKnown := v.Voters.Get()
+	if upKnown && votersKnown {
+		message += fmt.Sprintf(": %d of %s up", up, cluster.Count(voters, "voter"))
 	}
-	return []event{newEvent(kind, "", message, slog.Int("voters", v.Voters.V), slog.Int("voters_up", v.VotersUp.V))}
+	return []event{newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))}
+}
+
+// optAttr returns the empty attribute, which is left out, if the value is unknown.
+func optAttr[T any](key string, o cluster.Opt[T]) slog.Attr {
+	value, known := o.Get()
+	if !known {
+		return slog.Attr{}
+	}
+	return slog.Any(key, value)
 }
 
 // label returns the current label of a member, or its last one if it is gone. It

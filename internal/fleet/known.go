@@ -47,7 +47,7 @@ func (k known) next(v cluster.Verdict) known {
 		}
 		members[m.ID] = now
 	}
-	if confirmed := v.MembershipStale.OK && !v.MembershipStale.V; !confirmed && len(members)+len(k.members) <= maxLabels {
+	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && len(members)+len(k.members) <= maxLabels {
 		// Without a confirmed member list, no member counts as removed.
 		for id, m := range k.members {
 			if _, ok := members[id]; !ok {
@@ -81,10 +81,11 @@ func (t transition) stateEvents() []event {
 
 func (t transition) splitEvents() []event {
 	before, now := t.known.split, t.known.next(t.after).split
-	was, split := before.ClusterID.V || before.Leaders.V, now.ClusterID.V || now.Leaders.V
-	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), slog.Bool("leaders", now.Leaders.V)}
+	was := cluster.IsTrue(before.ClusterID) || cluster.IsTrue(before.Leaders)
+	split := cluster.IsTrue(now.ClusterID) || cluster.IsTrue(now.Leaders)
+	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", now.Leaders)}
 	switch {
-	case now.Leaders.V && !before.Leaders.V:
+	case cluster.IsTrue(now.Leaders) && !cluster.IsTrue(before.Leaders):
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: two leaders are confirmed at the same time", attrs...)}
 	case split && !was:
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: the endpoints belong to different clusters", attrs...)}
@@ -105,17 +106,17 @@ func (t transition) memberEvents() []event {
 		if m.Started && seen && !before.started {
 			add(store.MemberStarted, m.Label+" has started")
 		}
-		switch was := before.up.V || !before.up.OK; {
-		case m.Up.OK && was && !m.Up.V && m.Started:
+		switch was := before.up.Or(true); { // A first verdict is an event only if the member is down.
+		case cluster.IsFalse(m.Up) && was && m.Started:
 			why := t.whyDown(m.Label)
 			add(store.MemberDown, m.Label+" is down: "+string(why), slog.String("reason", string(why)))
-		case m.Up.V && !was:
+		case cluster.IsTrue(m.Up) && !was:
 			add(store.MemberUp, m.Label+" is up again")
 		}
-		switch was := before.partition.V; {
-		case m.Partition.V && !was:
+		switch was := cluster.IsTrue(before.partition); {
+		case cluster.IsTrue(m.Partition) && !was:
 			add(store.PartitionDetected, m.Label+" answers, but seems to be cut off from the other members")
-		case m.Partition.OK && !m.Partition.V && was:
+		case cluster.IsFalse(m.Partition) && was:
 			add(store.PartitionHealed, m.Label+" is no longer cut off")
 		}
 		if m.Status != nil && m.Status.Version != "" && before.version != "" && m.Status.Version != before.version {

@@ -24,7 +24,7 @@ func (m *monitor) askKubernetes(ctx context.Context) {
 // compaction returns how Kubernetes compacts the cluster. It is unknown if it is not Kubernetes
 // that uses the cluster, or if nobody writes, so that there is nothing to compact.
 func (v *View) compaction() cluster.Opt[cluster.Compaction] {
-	if !v.Kubernetes.V {
+	if !cluster.IsTrue(v.Kubernetes) {
 		return cluster.Opt[cluster.Compaction]{}
 	}
 	written := false

@@ -40,7 +40,7 @@ func (l *labels) update(v cluster.Verdict) (gone []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	old, now := l.byID, present
-	if confirmed := v.MembershipStale.OK && !v.MembershipStale.V; !confirmed && old != nil {
+	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && old != nil {
 		// Without a confirmed member list, no member counts as removed.
 		now = maps.Clone(present)
 		maps.Copy(now, old)

@@ -65,7 +65,8 @@ func (q *lastQuorum) complete(v cluster.Verdict) cluster.Verdict {
 		return v
 	}
 	v.Up = v.Up || last.Up // without any answer, nobody had the time
-	if !last.HasQuorum.V || lostVoters(v) <= last.Voters.V-last.QuorumSize.V {
+	voters := last.Voters.Or(1) // Without a member list, the loss of any voter may have cost the quorum.
+	if cluster.IsFalse(last.HasQuorum) || lostVoters(v) <= voters-cluster.QuorumSize(voters) {
 		v.HasQuorum, v.HasLeader, v.QuorumUnknown = last.HasQuorum, last.HasLeader, ""
 	}
 	return v
@@ -89,5 +90,5 @@ func (q *lastQuorum) overdue() bool {
 	if q.tooShort.IsZero() || time.Since(q.tooShort) > overdueFor {
 		return false
 	}
-	return !q.known.HasQuorum.V || q.known.Start.Before(q.tooShort)
+	return !cluster.IsTrue(q.known.HasQuorum) || q.known.Start.Before(q.tooShort)
 }

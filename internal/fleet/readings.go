@@ -73,12 +73,14 @@ func readingOf(d cluster.Digest, own sent) reading {
 	if d.Truncated { // the sum may be incomplete
 		return r
 	}
-	r.requests, r.failures = cluster.Known(0.0), cluster.Known(0.0)
+
+	var requests, failures float64
 	r.methods, r.versions = tallies(d, own)
 	for _, t := range r.methods {
-		r.requests.V += t.all
-		r.failures.V += t.failed
+		requests += t.all
+		failures += t.failed
 	}
+	r.requests, r.failures = cluster.Known(requests), cluster.Known(failures)
 	return r
 }
 
@@ -117,7 +119,12 @@ func (r *readings) record(id cluster.ID, digest cluster.Digest, own sent) {
 
 // least is unknown if either value is.
 func least(a, b cluster.Opt[float64]) cluster.Opt[float64] {
-	return cluster.Opt[float64]{V: min(a.V, b.V), OK: a.OK && b.OK}
+	x, xKnown := a.Get()
+	y, yKnown := b.Get()
+	if !xKnown || !yKnown {
+		return cluster.Opt[float64]{}
+	}
+	return cluster.Known(min(x, y))
 }
 
 // retain drops the readings of members that are not in the map.
@@ -157,10 +164,11 @@ func (w window) usage() Usage {
 	base, last := &w.base, &w.last
 	seconds := last.at.Sub(base.at).Seconds()
 	rate := func(from, to cluster.Opt[float64]) cluster.Opt[float64] {
-		if !from.OK || !to.OK || to.V < from.V || seconds <= 0 {
+		increase, known := cluster.CounterIncrease(from, to).Get()
+		if !known || seconds <= 0 {
 			return cluster.Opt[float64]{}
 		}
-		return cluster.Known((to.V - from.V) / seconds)
+		return cluster.Known(increase / seconds)
 	}
 	u := Usage{
 		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),

@@ -122,7 +122,7 @@ func (m *monitor) soFar() (View, bool) {
 // does not is repeated for longer, because finding out again takes seconds.
 func (v *View) harmless(asked time.Time) bool {
 	limit := badNews
-	if v.Verdict.HasQuorum.V || v.Health.State == cluster.Healthy {
+	if cluster.IsTrue(v.Verdict.HasQuorum) || v.Health.State == cluster.Healthy {
 		limit = goodNews
 	}
 	return asked.Sub(v.Verdict.Start) <= limit
@@ -133,10 +133,10 @@ func (v *View) harmless(asked time.Time) bool {
 func (v *View) confirms(old *View) bool {
 	up := map[cluster.ID]bool{}
 	for i := range v.Verdict.Members {
-		up[v.Verdict.Members[i].ID] = v.Verdict.Members[i].Up.V
+		up[v.Verdict.Members[i].ID] = cluster.IsTrue(v.Verdict.Members[i].Up)
 	}
-	return v.Verdict.HasQuorum.V && !slices.ContainsFunc(old.Verdict.Members, func(m cluster.Member) bool {
-		return m.Up.V && !up[m.ID]
+	return cluster.IsTrue(v.Verdict.HasQuorum) && !slices.ContainsFunc(old.Verdict.Members, func(m cluster.Member) bool {
+		return cluster.IsTrue(m.Up) && !up[m.ID]
 	})
 }
 

@@ -90,11 +90,11 @@ func circumstances(v *View, now time.Time) cluster.Circumstances {
 		Certificates: v.Certificates, Compaction: v.compaction(), Limits: limitsOf(v.Thresholds), Now: now,
 	}
 	for id, u := range v.Usage {
-		if u.SlowWatchers.V > 0 {
+		if slow, known := u.SlowWatchers.Get(); known && slow > 0 {
 			if c.SlowWatchers == nil {
 				c.SlowWatchers = map[cluster.ID]float64{}
 			}
-			c.SlowWatchers[id] = u.SlowWatchers.V
+			c.SlowWatchers[id] = slow
 		}
 	}
 	if v.Hash != nil {
