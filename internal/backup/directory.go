@@ -211,6 +211,7 @@ func (l *listing) skip(path string, reason Reason, text string) {
 func (l *listing) unreadable(path string, err error) {
 	if filepath.Base(path) != "lost+found" && !errors.Is(err, fs.ErrNotExist) { // removed in the meantime
 		l.skip(path, Unreadable, err.Error())
+		l.skipped[len(l.skipped)-1].cause = unreadNote("", err).Reason
 	}
 }
 

@@ -283,7 +283,7 @@ func sum(findings []finding, skipped []Note, of Owner) State {
 	s := State{LeftOut: skipped}
 	for _, n := range skipped {
 		if n.Reason == Unreadable {
-			s.Unread = append(s.Unread, Note{File: n.File, Reason: Failed, Text: n.Text})
+			s.Unread = append(s.Unread, Note{File: n.File, Reason: n.cause, Text: n.Text})
 		}
 	}
 

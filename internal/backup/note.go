@@ -12,6 +12,8 @@ type Note struct {
 	File   string // its name at the place
 	Reason Reason
 	Text   string // the same for people, without the name
+
+	cause Reason // why it could not be read, if a directory is left out for that
 }
 
 // Reason is the kind of a [Note]. Its values are part of metrics and of the API.

@@ -13,8 +13,8 @@ var ErrArchived = errors.New("it is in an archive class")
 
 // Place is where backups are kept: a [Directory], or a part of an object store.
 type Place interface {
-	// List returns the files, sorted by name, backups and their records alike. Hidden
-	// files are left out, except for the records in an object store. A place that does not exist is
+	// List returns the files, sorted by name, backups and their records alike. A
+	// directory leaves out hidden files. A place that does not exist is
 	// an error, because its volume may not be mounted.
 	List(ctx context.Context) ([]File, error)
 	// Stat describes a file without listing others. The error is fs.ErrNotExist if there is none.

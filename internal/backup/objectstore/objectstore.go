@@ -120,7 +120,7 @@ func (p *Place) list(ctx context.Context, literal string, tags map[string]string
 // pattern of files does, and whether it names the object itself.
 func match(pattern, name string) (included, named bool, err error) {
 	above, record := backup.Described(name)
-	if strings.HasPrefix(above, ".") || strings.Contains(above, "/.") || strings.HasSuffix(name, "/") { // hidden, or an empty directory
+	if strings.HasSuffix(name, "/") { // an empty directory
 		return false, false, nil
 	}
 	if pattern == "" {

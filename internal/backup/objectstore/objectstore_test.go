@@ -57,11 +57,11 @@ func TestPlace(t *testing.T) {
 	all := at(t, "s3://etcd", config.ObjectStore{})
 	put(t, all, "east/a-1.db", "east/a-1.db.json", "east/2026/b.db", "east/.metadata/a", "eastern.db", "west/a-1.db")
 	for address, want := range map[string]string{
-		"s3://etcd":                "east/2026/b.db east/a-1.db east/a-1.db.json eastern.db west/a-1.db",
-		"s3://etcd/east":           "2026/b.db a-1.db a-1.db.json",
-		"s3://etcd/east/":          "2026/b.db a-1.db a-1.db.json",
+		"s3://etcd":                "east/.metadata/a east/2026/b.db east/a-1.db east/a-1.db.json eastern.db west/a-1.db",
+		"s3://etcd/east":           ".metadata/a 2026/b.db a-1.db a-1.db.json",
+		"s3://etcd/east/":          ".metadata/a 2026/b.db a-1.db a-1.db.json",
 		"s3://etcd/east/a-*":       "a-1.db! a-1.db.json",
-		"s3://etcd/east*":          "east/2026/b.db east/a-1.db east/a-1.db.json eastern.db!",
+		"s3://etcd/east*":          "east/.metadata/a east/2026/b.db east/a-1.db east/a-1.db.json eastern.db!",
 		"s3://etcd/*/a-?.db":       "east/a-1.db! east/a-1.db.json west/a-1.db!",
 		"s3://etcd/**/*.db":        "east/2026/b.db! east/a-1.db! east/a-1.db.json eastern.db! west/a-1.db!",
 		"s3://etcd/eastern.db":     "",

@@ -244,8 +244,8 @@ func TestListsThatDoNotEnd(t *testing.T) {
 func TestKeysAreLiteral(t *testing.T) {
 	store := s3test.NewMemory(nil)
 	all := served(t, store.ServeHTTP)
-	listed := []string{"/east/a.db", "//a.db", "[east]/a.db", "[/a.db", "east-*/a?.db", "east//a.db", "a b/c+d%20e%.db", `a\b/#ü&=.db`, "a..b/c...db"}
-	for _, key := range append([]string{"east/../a.db", "east/./a.db"}, listed...) {
+	listed := []string{"/east/a.db", "//a.db", "[east]/a.db", "[/a.db", "east-*/a?.db", "east//a.db", "a b/c+d%20e%.db", `a\b/#ü&=.db`, "a..b/c...db", "east/../a.db", "east/./a.db"}
+	for _, key := range listed {
 		p, name, err := Of("s3://etcd/"+key, config.ObjectStore{})
 		etcdtest.OK(t, err)
 		etcdtest.OK(t, p.Put(t.Context(), name, strings.NewReader(key), int64(len(key))))
@@ -259,7 +259,7 @@ func TestKeysAreLiteral(t *testing.T) {
 	if got := names(t, all); !slices.Equal(got, listed) {
 		t.Errorf("listed %q, want %q", got, listed)
 	}
-	for address, want := range map[string]string{"s3://etcd/east/*.gz": "", "s3://etcd/*.gz": "", "s3://etcd/east/**/*.db": "/a.db!"} {
+	for address, want := range map[string]string{"s3://etcd/east/*.gz": "", "s3://etcd/*.gz": "", "s3://etcd/east/**/*.db": "../a.db! ./a.db! /a.db!"} {
 		if got := strings.Join(names(t, at(t, address, config.ObjectStore{})), " "); got != want {
 			t.Errorf("%s: %s, want %s", address, got, want)
 		}
