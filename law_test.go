@@ -74,7 +74,7 @@ var owners = []owner{
 	{library: "github.com/alecthomas/kingpin", packages: "cmd/etcd-monitor cmd/etcd-monitor-operator", instead: "an options struct"},
 	{library: "go.etcd.io/etcd/client", packages: "internal/etcd internal/observe internal/ops benchmark internal/etcdtest", instead: "what internal/observe or internal/ops offers"},
 	{library: "go.etcd.io/etcd/api", packages: "internal/etcd internal/observe internal/ops internal/ops/snapshot benchmark internal/etcdtest internal/etcdtest/fake tools/benchcompare", instead: "the types of internal/cluster"},
-	{library: "go.etcd.io/bbolt", packages: "internal/ops", instead: "ops.StoredMembers"},
+	{library: "go.etcd.io/bbolt", packages: "internal/ops internal/etcdtest", instead: "ops.StoredMembers"},
 	{library: "go.etcd.io/etcd/server", packages: "internal/etcdtest", instead: "internal/etcdtest, in tests", tests: true},
 	{library: "go.etcd.io/etcd/etcdctl", packages: "cmd/etcd-monitor", instead: "the verb ctl"},
 	{library: "go.etcd.io/etcd/etcdutl", packages: "internal/ops/snapshot internal/etcdtest", instead: "what internal/ops offers"},

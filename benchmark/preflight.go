@@ -88,10 +88,17 @@ func (o *observer) checkFuse(ctx context.Context, l look, v cluster.Verdict) err
 // blown returns the reason to end the run, nil if there is none. Members
 // without a known quota are not checked for theirs.
 func (f Fuse) blown(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
-	for _, m := range v.Members {
-		if alarms := m.Raised(); f.Alarm && len(alarms) > 0 {
-			return fmt.Errorf("alarm %s on member %s", alarms[0], m.Label)
+	for alarm, member := range v.ActiveAlarms {
+		switch {
+		case !f.Alarm:
+		case alarm.Member == cluster.NoMember:
+			return fmt.Errorf("alarm %s", alarm.Type)
+		default:
+			return fmt.Errorf("alarm %s on member %s", alarm.Type, member)
 		}
+	}
+
+	for _, m := range v.Members {
 		quota := quotas[m.ID].Bytes
 		if f.QuotaShare <= 0 || quota <= 0 || m.Status == nil || !m.Status.DBSize.OK {
 			continue

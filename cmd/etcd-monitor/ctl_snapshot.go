@@ -172,8 +172,17 @@ func printRecord(w io.Writer, form, file string, r backup.Record) error {
 	if !r.ProvenAt.IsZero() {
 		text += fmt.Sprintf("Tested by restoring it: %d keys, revision %d\n", r.Keys, r.Revision)
 	}
+	if r.Doubt != "" {
+		text += "Its data may be wrong: " + r.Doubt + "\n"
+	}
 	_, err := io.WriteString(w, text)
 	return err
+}
+
+// doubtedBackup returns the warning about a backup whose record has a doubt. It is one line, whatever
+// the record contains.
+func doubtedBackup(file string, r backup.Record) string {
+	return fmt.Sprintf("the data in %q may be wrong; the record about its member says: %q", file, r.Doubt)
 }
 
 const usualDataDir = "/var/lib/etcd"
@@ -251,7 +260,10 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		return none, err
 	}
 	if r.SHA256 != "" && r.SHA256 != contents.SHA256 { // another tool has replaced the file
-		r.Members = nil
+		r.Members, r.Doubt = nil, ""
+	}
+	if r.Doubt != "" {
+		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+doubtedBackup(s.file, r))
 	}
 	if s.initial != "" {
 		if r.Members, err = parseMembers(s.initial); err != nil {

@@ -114,6 +114,9 @@ func (s *snapshotCheck) check(ctx context.Context, at backup.Place, name, file s
 	if r.Copied {
 		s.warn(copiedDatabase(file))
 	}
+	if r.Doubt != "" {
+		s.warn(doubtedBackup(file, r))
+	}
 	if s.target.output == "json" {
 		return printRecord(s.stdout, "json", file, r)
 	}

@@ -1474,8 +1474,8 @@ components:
       required: [type, member_id, member_name, first_seen]
       properties:
         type: {type: string}
-        member_id: {type: string, pattern: '^[0-9a-f]{1,16}$'}
-        member_name: {type: string}
+        member_id: {type: string, pattern: '^[0-9a-f]{1,16}$', description: 0 if the alarm names no member.}
+        member_name: {type: string, description: 'Empty if the alarm names no member, and the ID if the member is not in the member list.'}
         first_seen: {type: string, format: date-time, nullable: true, description: Null if the alarm is older than the events of etcd-monitor.}
     ClusterStatus:
       description: The state of a cluster.

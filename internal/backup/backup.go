@@ -39,6 +39,9 @@ type Record struct {
 	// Copied: it is no snapshot, but a copied database file, whose content no hash
 	// protects. Only a test restore finds this out.
 	Copied bool `json:"copied,omitempty"`
+	// Doubt says why the data of the member may have been wrong. A test restore cannot find
+	// that out. It is empty if there was no sign of it.
+	Doubt string `json:"doubt,omitempty"`
 	// Members are the members of the cluster at that time, for a restore after
 	// the cluster is lost.
 	Members []Member `json:"members,omitempty"`

@@ -141,9 +141,12 @@ func Assess(c Circumstances) Health {
 			a.disk(m)
 			a.watchers(m)
 			h.Members[m.Label] = memberState(m, a.reasons[first:])
+			if h.Members[m.Label] == Healthy && c.Verdict.CorruptSomewhere() {
+				h.Members[m.Label] = HealthUnknown
+			}
 		}
 		for _, alarm := range c.Verdict.StrayAlarms {
-			a.alarm(c.Verdict.StrayLabel(alarm.Member), alarm.Type)
+			a.strayAlarm(alarm)
 		}
 	}
 	a.compaction()
@@ -299,17 +302,6 @@ func (a *assessment) member(m *Member) {
 	case IsFalse(m.Confirmed):
 		a.add("member_unconfirmed", Warning, m.Label, "", "Member %s answers, but cannot serve linearizable reads.", m.Label)
 	}
-}
-
-func (a *assessment) alarm(member, kind string) {
-	text := "Alarm %[2]s is active on member %[1]s."
-	switch kind {
-	case "NOSPACE":
-		text = "Member %s has reached its space quota (alarm %s): the cluster rejects writes."
-	case "CORRUPT":
-		text = "The data of member %s is corrupt (alarm %s)."
-	}
-	a.add("alarm_active", Critical, member, "EtcdAlarmActive", text, member, SafeLabel(kind))
 }
 
 // release reports releases of etcd that must not be used at all.

@@ -213,10 +213,16 @@ var healthRows = []struct {
 		warning member_unstarted a4 (EtcdMemberUnstarted): Member a4 was added and has never started.`},
 	{"alarms", one.round(up(m1).leads(2).alarm("NOSPACE", m1).alarm("CORRUPT", m1).alarm("MELTING", m1, m4)), nil, `
 		unhealthy, m1 unhealthy
-		critical alarm_active m1 (EtcdAlarmActive): The data of member m1 is corrupt (alarm CORRUPT).
+		critical alarm_active m1 (EtcdAlarmActive): etcd reports the data of member m1 as corrupt (alarm CORRUPT): the cluster rejects writes.
 		critical alarm_active m1 (EtcdAlarmActive): Alarm MELTING is active on member m1.
 		critical alarm_active m1 (EtcdAlarmActive): Member m1 has reached its space quota (alarm NOSPACE): the cluster rejects writes.
-		critical alarm_active a4 (EtcdAlarmActive): Alarm MELTING is active on member a4.`},
+		critical alarm_active a4 (EtcdAlarmActive): Alarm MELTING is active and names member a4, which is not in the member list.`},
+	{"an alarm without a member", one.round(up(m1).leads(2).alarm("CORRUPT", NoMember)), nil, `
+		unhealthy, m1 unknown
+		critical alarm_active (EtcdAlarmActive): Alarm CORRUPT is active and names no member: the data of the members differ, and the cluster rejects writes.`},
+	{"an alarm of a removed member", one.round(up(m1).leads(2).alarm("NOSPACE", m4)), nil, `
+		unhealthy
+		critical alarm_active a4 (EtcdAlarmActive): Alarm NOSPACE is active and names member a4, which is not in the member list: the cluster rejects writes.`},
 
 	{"a large database without a quota", wellRound, []known{database(m2, 9*gib), noLimit(m2)}, `
 		degraded, m2 degraded

@@ -209,7 +209,7 @@ func (v *Verdict) alarms(answers []Answer) {
 		}
 	}
 	for i := range v.Members {
-		v.Members[i].Alarms = map[string]bool{"NOSPACE": false, "CORRUPT": false}
+		v.Members[i].Alarms = map[string]bool{NoSpace: false, Corrupt: false}
 	}
 	for a := range raised {
 		stray := true

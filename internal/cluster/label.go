@@ -75,8 +75,12 @@ func label(name, id string, taken map[string]bool) string {
 }
 
 // StrayLabel is the label of a member that is not in Members: its ID, with a suffix
-// if another member already uses that as its label.
+// if another member already uses that as its label. It is empty for NoMember.
 func (v *Verdict) StrayLabel(member ID) string {
+	if member == NoMember {
+		return ""
+	}
+
 	taken := make(map[string]bool, len(v.Members))
 	for i := range v.Members {
 		taken[v.Members[i].Label] = true

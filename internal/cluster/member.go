@@ -25,12 +25,6 @@ type Claim struct {
 	Term   uint64
 }
 
-// Alarm is an active alarm and the member it was raised on.
-type Alarm struct {
-	Member ID
-	Type   string // NOSPACE, CORRUPT, or a type added by a later etcd
-}
-
 // ListedMember is an entry of etcd's member list. Name and URLs are untrusted remote
 // input: any bytes, any length.
 type ListedMember struct {

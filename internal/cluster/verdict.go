@@ -1,9 +1,6 @@
 package cluster
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // Verdict is the conclusion drawn from one Observation. It is immutable and independent
 // of earlier rounds.
@@ -35,7 +32,7 @@ type Verdict struct {
 	SplitBrain   SplitBrain
 
 	Members []Member // ordered by ID
-	// StrayAlarms are alarms on unknown members, for example removed ones.
+	// StrayAlarms name no member, or one that is not in Members, such as a removed one.
 	StrayAlarms []Alarm
 	Failed      []EndpointFailure
 	// List is the member list that was used, ordered by ID. It is confirmed if
@@ -92,32 +89,4 @@ type EndpointFailure struct {
 	Member   string // label, empty if it is not known which member the endpoint belongs to
 	Endpoint string
 	Failure  Failure
-}
-
-// Raised returns the types of the member's active alarms, sorted.
-func (m *Member) Raised() (kinds []string) {
-	for kind, is := range m.Alarms {
-		if is {
-			kinds = append(kinds, kind)
-		}
-	}
-	slices.Sort(kinds)
-	return kinds
-}
-
-// ActiveAlarms yields the active alarms, each with the label of its member. Those of unknown
-// members come last.
-func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
-	for i := range v.Members {
-		for _, kind := range v.Members[i].Raised() {
-			if !yield(Alarm{v.Members[i].ID, kind}, v.Members[i].Label) {
-				return
-			}
-		}
-	}
-	for _, a := range v.StrayAlarms {
-		if !yield(a, v.StrayLabel(a.Member)) {
-			return
-		}
-	}
 }

@@ -93,6 +93,7 @@ func TestHostileNames(t *testing.T) {
 	v.HasQuorum = cluster.Known(true)
 	v.Members[0].Status.Revision = cluster.Known[int64](7)
 	v.List = []cluster.ListedMember{{ID: 1}}
+	v.Members[0].Alarms = map[string]bool{cluster.NoSpace: true}
 	view := fleet.View{Verdict: v, Endpoints: map[cluster.ID]string{1: "http://a';reboot;'\x1b]0;"}, Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{
 		{Code: "alarm_active", Member: "m0", Severity: cluster.Critical, Text: "full \u202elluf"},
 	}}}
@@ -170,5 +171,20 @@ func TestAccess(t *testing.T) {
 	v = cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonAuth}}}}
 	if steps := access(Input{View: fleet.View{Verdict: v}}); len(steps) != 1 || steps[0].Commands[0] != "ETCDCTL_USER=root etcdctl user add etcd-monitor" {
 		t.Errorf("%+v", steps)
+	}
+}
+
+// While CORRUPT is active, nobody is told to disarm, whichever member it names and whichever
+// alarm is reported first.
+func TestNoAdviceToDisarmCorrupt(t *testing.T) {
+	for _, named := range []cluster.ID{cluster.NoMember, 0xdead} {
+		v := running("3.5.35")
+		v.HasQuorum = cluster.Known(true)
+		v.Members[0].Alarms = map[string]bool{cluster.NoSpace: true}
+		v.StrayAlarms = []cluster.Alarm{{Member: named, Type: cluster.Corrupt}}
+		steps := alarm(Input{View: fleet.View{Verdict: v}}, cluster.HealthReason{Code: "alarm_active", Member: "m0"})
+		if len(steps) != 1 || !strings.HasPrefix(steps[0].Text, "Do not disarm") {
+			t.Errorf("CORRUPT names %s: %+v", named, steps)
+		}
 	}
 }

@@ -180,12 +180,20 @@ func quorumLost(in Input, _ cluster.HealthReason) []Step {
 	return steps
 }
 
+// alarm returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
+// etcd rejects a compaction while it is active, and `alarm disarm` would clear it too.
 func alarm(in Input, r cluster.HealthReason) []Step {
-	for i := range in.View.Verdict.Members {
-		if m := &in.View.Verdict.Members[i]; m.Label == r.Member && m.Alarms["CORRUPT"] {
+	full := false
+	for a := range in.View.Verdict.ActiveAlarms {
+		if a.Type == cluster.Corrupt {
 			return []Step{{"Do not disarm the alarm. Find the member whose hash differs at the same revision:", []string{"etcdctl endpoint hashkv --cluster -w table"}}}
 		}
+		full = full || a.Type == cluster.NoSpace
 	}
+	if !full {
+		return []Step{{"This version of etcd-monitor does not know the alarm. Look it up in the documentation of your etcd before you disarm it:", []string{"etcdctl alarm list"}}}
+	}
+
 	room := makeRoom(in, r)
 	if room == nil {
 		return nil

@@ -96,9 +96,10 @@ func quotaOf(version string, quota int64, reject func(string)) cluster.Opt[float
 	return size
 }
 
-// alarmText matches an alarm in Status.errors. It is the debug string of a
-// protobuf, whose spacing varies between versions on purpose.
-var alarmText = regexp.MustCompile(`memberID:\s*(\d{1,20})\s+alarm:\s*([A-Z_]{1,32})\b`)
+// alarmText matches an alarm in Status.errors. It is the debug string of a protobuf: its
+// spacing varies between versions on purpose, a member ID of 0 is left out, and a type
+// that the member has no name for is a number.
+var alarmText = regexp.MustCompile(`(?:memberID:\s*(\d+)\s+)?\balarm:\s*([A-Z0-9_]{1,32})`)
 
 // alarmsOf returns the alarms among the errors in Status.
 func alarmsOf(errors []string) []cluster.Alarm {
@@ -108,11 +109,12 @@ func alarmsOf(errors []string) []cluster.Alarm {
 		if m == nil {
 			continue
 		}
-		id, err := strconv.ParseUint(m[1], 10, 64)
-		if err != nil {
-			continue
+
+		alarm := cluster.Alarm{Member: cluster.NoMember, Type: strings.Clone(m[2])}
+		if id, err := strconv.ParseUint(m[1], 10, 64); err == nil {
+			alarm.Member = cluster.ID(id)
 		}
-		alarms = append(alarms, cluster.Alarm{Member: cluster.ID(id), Type: strings.Clone(m[2])})
+		alarms = append(alarms, alarm)
 	}
 	return alarms
 }

@@ -120,10 +120,16 @@ func TestAlarmsOfEveryVersion(t *testing.T) {
 		`memberID:9372538179322589801 alarm:NOSPACE `, // 3.4 to 3.6
 		`memberID:9372538179322589801  alarm:CORRUPT`, // 3.7, whose spaces vary
 		"etcdserver: no leader",
+		`alarm:CORRUPT `, // the periodic check of 3.5 names no member
+		`alarm:NOSPACE`,
 		`memberID:99999999999999999999 alarm:NOSPACE`, // out of range
+		`memberID:1 alarm:3 `,                         // raised by a newer version
 		`memberID:1 alarm:` + strings.Repeat("X", 1000),
 	})
-	want := []cluster.Alarm{{Member: 9372538179322589801, Type: "NOSPACE"}, {Member: 9372538179322589801, Type: "CORRUPT"}}
+	want := []cluster.Alarm{
+		{Member: 9372538179322589801, Type: "NOSPACE"}, {Member: 9372538179322589801, Type: "CORRUPT"},
+		{Type: "CORRUPT"}, {Type: "NOSPACE"}, {Type: "NOSPACE"}, {Member: 1, Type: "3"}, {Member: 1, Type: strings.Repeat("X", 32)},
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}

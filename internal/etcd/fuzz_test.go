@@ -70,11 +70,12 @@ var connErrors = []func(text string) error{
 func FuzzAlarms(f *testing.F) {
 	f.Add("memberID:1015601955066404270  alarm:CORRUPT")
 	f.Add("memberID:1015601955066404270 alarm:NOSPACE ")
+	f.Add("alarm:CORRUPT ")
 	f.Add("etcdserver: no leader")
 	f.Add("memberID:99999999999999999999 alarm:NOSPACE")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, a := range alarmsOf([]string{text, text}) {
-			if !strings.Contains(text, "alarm:") || !strings.Contains(text, a.Type) || strings.Trim(a.Type, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
+			if !strings.Contains(text, "alarm:") || !strings.Contains(text, a.Type) || strings.Trim(a.Type, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
 				t.Errorf("%q is alarm %+v", text, a)
 			}
 		}

@@ -147,6 +147,12 @@ func (c *Cluster) ReplaceMember(ctx context.Context, i int) error {
 	if err := c.RemoveMember(ctx, i); err != nil {
 		return err
 	}
+	return c.AddAgain(ctx, i)
+}
+
+// AddAgain adds member i, which was removed, as a new voting member without data, and waits until
+// it serves requests.
+func (c *Cluster) AddAgain(ctx context.Context, i int) error {
 	m := c.Member(i)
 	if err := m.Kill(); err != nil {
 		return err

@@ -150,13 +150,21 @@ func (t transition) alarmEvents() []event {
 	}
 	for _, a := range sorted(now) {
 		if _, known := t.known.alarms[a]; !known {
-			events = append(events, newEvent(store.AlarmRaised, now[a], now[a]+" has raised the alarm "+a.Type, slog.String("alarm", a.Type)))
+			text := now[a] + " has raised the alarm " + a.Type
+			if a.Member == cluster.NoMember {
+				text = "The alarm " + a.Type + " was raised, and names no member"
+			}
+			events = append(events, newEvent(store.AlarmRaised, now[a], text, slog.String("alarm", a.Type)))
 		}
 	}
 	for _, a := range sorted(t.known.alarms) {
 		if _, still := now[a]; !still {
 			label := t.known.alarms[a]
-			events = append(events, newEvent(store.AlarmCleared, label, "The alarm "+a.Type+" of "+label+" is cleared", slog.String("alarm", a.Type)))
+			text := "The alarm " + a.Type + " of " + label + " is cleared"
+			if a.Member == cluster.NoMember {
+				text = "The alarm " + a.Type + " is cleared"
+			}
+			events = append(events, newEvent(store.AlarmCleared, label, text, slog.String("alarm", a.Type)))
 		}
 	}
 	return events

@@ -22,7 +22,11 @@ var inspections = map[string]func(*answer) (metav1.ConditionStatus, string){
 	v1alpha1.InspectAlarm: func(a *answer) (metav1.ConditionStatus, string) {
 		var active []string
 		for _, alarm := range a.Alarms {
-			active = append(active, alarm.Type+" on "+alarm.Member)
+			text := alarm.Type
+			if alarm.Member != "" {
+				text += " on " + alarm.Member
+			}
+			active = append(active, text)
 		}
 		switch {
 		case len(active) > 0:

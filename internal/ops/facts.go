@@ -86,7 +86,7 @@ func (f *Facts) well(except ...cluster.ID) []*cluster.Member {
 	return list
 }
 
-// alarms returns the alarms of that type, including those of removed members.
+// alarms returns the alarms of that type, including those of removed members or of none.
 func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
 	for a := range f.ActiveAlarms {
 		if a.Type == kind {
@@ -117,7 +117,7 @@ func (f *Facts) unsound() error {
 	case f.Leader.Leader == 0:
 		return errors.New("the leader is not known")
 	case len(f.alarms("CORRUPT")) > 0:
-		return errors.New("the alarm CORRUPT is raised: at least one member has wrong data")
+		return errors.New("the alarm CORRUPT is raised: at least one member has wrong data; see `etcd-monitor render runbook EtcdAlarmActive`")
 	}
 	return nil
 }

@@ -88,6 +88,12 @@ func (r *Replay) view(p store.Point) fleet.View {
 		quiet := cluster.Digest{At: p.At, Values: []cluster.DigestValue{{Name: "slow_watchers"}}}
 		view.Digests = append(view.Digests, fleet.Digest{Member: member.Label, Digest: quiet})
 	}
+	for label, full := range r.full {
+		listed := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Label == label })
+		if full && !listed { // the events do not have the ID, and no policy needs it
+			v.StrayAlarms = []cluster.Alarm{{Member: cluster.NoMember, Type: cluster.NoSpace}}
+		}
+	}
 	size := cluster.QuorumSize(voters)
 	v.Voters, v.QuorumSize, v.FailureTolerance = cluster.Known(voters), cluster.Known(size), cluster.Known(serving-size)
 	return view

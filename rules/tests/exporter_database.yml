@@ -36,6 +36,24 @@ tests:
       - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}', exp_samples: []}
       - {eval_time: 12m, expr: 'count by (alarm, member) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})', exp_samples: [{value: 1, labels: '{alarm="A_NEW_ONE",member="m2"}'}]}
 
+  - name: an alarm that names no member pages too
+    interval: 30s
+    input_series:
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '0x4'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '1x4'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: EtcdAlarmActive
+        exp_alerts:
+          - exp_labels: {cluster: prod, alarm: CORRUPT, severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
+            exp_annotations:
+              summary: Alarm CORRUPT is active in etcd cluster prod, raised for all members.
+              description: >-
+                The alarm CORRUPT is raised for all members of prod. etcd rejects writes until the cause is fixed and the
+                alarm is disarmed.
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
   - name: inconsistent data page immediately, and for half an hour after they were last found
     interval: 30s
     input_series:

@@ -354,7 +354,7 @@ func certificateFact(view *fleet.View, now time.Time) fact {
 func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
 	r := memberRow{
 		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, view.Verdict.Leader, len(view.Verdict.List) > 0),
-		Says: saysOf(m, view.Verdict.Failed), Version: unknown, Size: unknown, Answer: unknown, Lag: number(m.Lag),
+		Says: saysOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: number(m.Lag),
 		Fsync: tookSeconds(view.Disks[m.ID].WALFsync),
 	}
 	r.Bad = r.Says != serves && r.State == cluster.Unhealthy
@@ -395,7 +395,7 @@ func roleOf(m *cluster.Member, leader cluster.Claim, listed bool) string {
 const serves = "serving"
 
 // saysOf says whether a member serves requests, or why not.
-func saysOf(m *cluster.Member, failed []cluster.EndpointFailure) string {
+func saysOf(m *cluster.Member, v *cluster.Verdict) string {
 	switch {
 	case !m.Started:
 		return "never started"
@@ -407,10 +407,12 @@ func saysOf(m *cluster.Member, failed []cluster.EndpointFailure) string {
 		return "data corrupt"
 	case m.Alarms["NOSPACE"]:
 		return "rejects writes"
+	case m.Status != nil && v.CorruptSomewhere():
+		return "data in doubt"
 	case m.Confirmed.V:
 		return serves
 	}
-	for _, f := range failed {
+	for _, f := range v.Failed {
 		if f.Member == m.Label {
 			return cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason))
 		}

@@ -31,13 +31,19 @@ func prefix(cluster string) string {
 }
 
 // Keep removes all but the newest count backups of the cluster of the backup latest,
-// and returns their names. The newest proven backup is always kept.
+// and returns their names. The newest proven backup is always kept. Backups whose data is in
+// doubt never take the place of others.
 //
 // It considers only files of our naming scheme whose record names both that cluster
 // and its ID. That is not enough if another cluster has the same name and, because it
 // was created with the same peer URLs and token, the same ID. Their revisions do not
 // rise together, and then nothing is removed. notice is called with such doubts.
 func Keep(ctx context.Context, at backup.Place, latest backup.Record, count int, notice func(string)) ([]string, error) {
+	if latest.Doubt != "" {
+		notice("no backup was removed, because the data of the new one may be wrong")
+		return nil, nil
+	}
+
 	files, err := at.List(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("no old backup was removed: %w", err)
@@ -57,6 +63,8 @@ func Keep(ctx context.Context, at backup.Place, latest backup.Record, count int,
 		case err != nil || r.Cluster != latest.Cluster: // not ours, or changed since
 		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
 			others++
+		case r.Doubt != "":
+			notice(f.Name + " was neither counted nor removed, because its data may be wrong: remove it yourself when you no longer need it")
 		default:
 			ours = append(ours, backup.Found{Name: f.Name, Record: r})
 		}

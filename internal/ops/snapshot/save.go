@@ -137,8 +137,8 @@ func (o Options) each(ctx context.Context, try func(source) (backup.Record, erro
 		if !s.confirmed {
 			o.notice(s.conn.URL + " sees no quorum: the latest writes may be missing from the backup")
 		}
-		if s.corrupt() {
-			o.notice(s.conn.URL + " has the alarm CORRUPT: its data may differ from those of the other members")
+		if s.doubt != "" {
+			o.notice("the data of " + s.conn.URL + " may be wrong: " + s.doubt)
 		}
 		r, err := try(s)
 		if err == nil {
@@ -168,7 +168,7 @@ func (s source) compare(ctx context.Context, notice func(string)) {
 func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
 	r := backup.Record{
 		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
-		TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.V),
+		Doubt: s.doubt, TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.V),
 	}
 	d := newDigest()
 	err := s.download(ctx, io.MultiWriter(w, d))

@@ -30,6 +30,9 @@ type source struct {
 	// backup, so its database has everything that was acknowledged by then.
 	confirmed bool
 	revision  int64 // of that read; 0 if unknown
+	// doubt says why its data may be wrong, and suspicion ranks that; see weigh.
+	doubt     string
+	suspicion suspicion
 }
 
 // sources queries all endpoints concurrently and returns the members that answer,
@@ -46,6 +49,7 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 	if len(found) == 0 {
 		return nil, fmt.Errorf("no member answers: %w", errors.Join(errs...))
 	}
+	weigh(ctx, found)
 	slices.SortStableFunc(found, better)
 	return found, nil
 }
@@ -71,7 +75,7 @@ func ask(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
 	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: r.Revision.V}, nil
 }
 
-// better sorts members without a CORRUPT alarm first, then those that see a
+// better sorts members whose data is least in doubt first, then those that see a
 // quorum, then followers, because the leader is busy enough, and then the most
 // advanced.
 func better(a, b source) int {
@@ -85,7 +89,7 @@ func better(a, b source) int {
 		return 1
 	}
 	return cmp.Or(
-		falseFirst(a.corrupt(), b.corrupt()),
+		cmp.Compare(a.suspicion, b.suspicion),
 		falseFirst(!a.confirmed, !b.confirmed),
 		falseFirst(a.leads(), b.leads()),
 		cmp.Compare(b.status.Applied.V, a.status.Applied.V),
@@ -93,12 +97,6 @@ func better(a, b source) int {
 }
 
 func (s source) leads() bool { return s.status.Leader == s.status.MemberID }
-
-func (s source) corrupt() bool {
-	return slices.ContainsFunc(s.status.Alarms, func(a cluster.Alarm) bool {
-		return a.Type == "CORRUPT" && a.Member == s.status.MemberID
-	})
-}
 
 // members returns the voting members of the cluster, according to this member.
 func (s source) members(ctx context.Context) []backup.Member {

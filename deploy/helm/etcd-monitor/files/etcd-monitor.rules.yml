@@ -538,10 +538,10 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
-          summary: 'Alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}, raised for {{ $labels.member }}.'
+          summary: 'Alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}, raised for {{ if $labels.member }}{{ $labels.member }}{{ else }}all members{{ end }}.'
           description: >-
-            The alarm {{ $labels.alarm }} is raised for member {{ $labels.member }} of {{ $labels.cluster }}. etcd
-            rejects writes until the cause is fixed and the alarm is disarmed.
+            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
+            of {{ $labels.cluster }}. etcd rejects writes until the cause is fixed and the alarm is disarmed.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -1,0 +1,85 @@
+package cluster
+
+import "slices"
+
+// Alarm is an active alarm and the member that it names. It affects the whole cluster,
+// whichever member that is.
+type Alarm struct {
+	Member ID     // may be NoMember, a learner, or a member that was removed
+	Type   string // NoSpace, Corrupt, or a type added by a later etcd
+}
+
+// The types of alarms. With either, every member rejects writes.
+const (
+	NoSpace = "NOSPACE"
+	Corrupt = "CORRUPT"
+)
+
+// NoMember is the member of an alarm that names none. The periodic corruption check of etcd 3.5
+// always raises such an alarm, and the check after a compaction does so if no majority of the
+// members has the same data.
+const NoMember ID = 0
+
+// Raised returns the types of the member's active alarms, sorted.
+func (m *Member) Raised() (kinds []string) {
+	for kind, is := range m.Alarms {
+		if is {
+			kinds = append(kinds, kind)
+		}
+	}
+	slices.Sort(kinds)
+	return kinds
+}
+
+// ActiveAlarms yields the active alarms, each with the label of its member. Stray
+// alarms come last, and the label is empty if they name no member.
+func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
+	for i := range v.Members {
+		for _, kind := range v.Members[i].Raised() {
+			if !yield(Alarm{v.Members[i].ID, kind}, v.Members[i].Label) {
+				return
+			}
+		}
+	}
+	for _, a := range v.StrayAlarms {
+		if !yield(a, v.StrayLabel(a.Member)) {
+			return
+		}
+	}
+}
+
+// CorruptSomewhere reports whether the alarm CORRUPT is active without naming a member, so that
+// the data of each member is in doubt.
+func (v *Verdict) CorruptSomewhere() bool {
+	return slices.Contains(v.StrayAlarms, Alarm{NoMember, Corrupt})
+}
+
+// alarm reports an alarm of a member in Members.
+func (a *assessment) alarm(member, kind string) {
+	text := "Alarm %[2]s is active on member %[1]s."
+	switch kind {
+	case NoSpace:
+		text = "Member %s has reached its space quota (alarm %s): the cluster rejects writes."
+	case Corrupt:
+		text = "etcd reports the data of member %s as corrupt (alarm %s): the cluster rejects writes."
+	}
+	a.add("alarm_active", Critical, member, "EtcdAlarmActive", text, member, SafeLabel(kind))
+}
+
+// strayAlarm reports an alarm that names no member, or one that is not in Members.
+func (a *assessment) strayAlarm(alarm Alarm) {
+	label := a.Verdict.StrayLabel(alarm.Member)
+	subject := "member " + label + ", which is not in the member list"
+	if alarm.Member == NoMember {
+		subject = "no member"
+	}
+
+	effect := ""
+	switch {
+	case alarm == Alarm{NoMember, Corrupt}:
+		effect = ": the data of the members differ, and the cluster rejects writes"
+	case alarm.Type == Corrupt, alarm.Type == NoSpace:
+		effect = ": the cluster rejects writes"
+	}
+	a.add("alarm_active", Critical, label, "EtcdAlarmActive", "Alarm %s is active and names %s%s.", SafeLabel(alarm.Type), subject, effect)
+}

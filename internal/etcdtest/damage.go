@@ -1,0 +1,94 @@
+package etcdtest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"go.etcd.io/bbolt"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// RaiseAlarm activates an alarm that names any member ID, or none with 0. It returns when every
+// running voting member has applied it.
+func (c *Cluster) RaiseAlarm(ctx context.Context, kind pb.AlarmType, member uint64) error {
+	err := c.through(ctx, func(ctx context.Context, cl *clientv3.Client) error {
+		_, err := pb.NewMaintenanceClient(cl.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
+			Action: pb.AlarmRequest_ACTIVATE, MemberID: member, Alarm: kind,
+		})
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("raise the alarm %s: %w", kind, err)
+	}
+	return each(c.voters(), func(m *Member) error { return m.await(ctx, m.Read) })
+}
+
+// ChangeValues restarts the member with old replaced in all its keys and values, as by a bad
+// disk. The replacement must have the same length.
+func (m *Member) ChangeValues(ctx context.Context, old, replacement string) error {
+	if len(old) != len(replacement) {
+		return errors.New("the replacement has another length")
+	}
+
+	return m.damage(ctx, func(revisions *bbolt.Bucket) error {
+		changed := map[string][]byte{}
+		err := revisions.ForEach(func(k, v []byte) error {
+			if bytes.Contains(v, []byte(old)) {
+				changed[string(k)] = bytes.ReplaceAll(v, []byte(old), []byte(replacement))
+			}
+			return nil
+		})
+		if len(changed) == 0 {
+			return errors.Join(err, fmt.Errorf("no value contains %q", old))
+		}
+
+		for k, v := range changed {
+			err = errors.Join(err, revisions.Put([]byte(k), v))
+		}
+		return err
+	})
+}
+
+// LoseWrites restarts the member without its last n writes, which it believes it has applied.
+// A crash could do that to etcd 3.5.0 to 3.5.2.
+func (m *Member) LoseWrites(ctx context.Context, n int) error {
+	return m.damage(ctx, func(revisions *bbolt.Bucket) error {
+		for range n {
+			last, _ := revisions.Cursor().Last()
+			if last == nil {
+				return fmt.Errorf("there are fewer than %d writes", n)
+			}
+			if err := revisions.Delete(slices.Clone(last)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// damage stops the member when it has applied everything, changes the bucket that has its keys
+// by revision, and starts it again.
+func (m *Member) damage(ctx context.Context, change func(revisions *bbolt.Bucket) error) error {
+	if err := m.await(ctx, m.Read); err != nil {
+		return err
+	}
+	if err := m.Stop(ctx); err != nil {
+		return err
+	}
+
+	db, err := bbolt.Open(filepath.Join(m.dataDir, "member", "snap", "db"), 0o600, &bbolt.Options{Timeout: time.Minute})
+	if err != nil {
+		return fmt.Errorf("open the database of %s: %w", m.name, err)
+	}
+	err = db.Update(func(tx *bbolt.Tx) error { return change(tx.Bucket([]byte("key"))) })
+	if err = errors.Join(err, db.Close()); err != nil {
+		return fmt.Errorf("damage the database of %s: %w", m.name, err)
+	}
+	return boot(ctx, m)
+}
