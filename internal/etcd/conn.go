@@ -99,6 +99,9 @@ func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
 	if err != nil && c.renewed(ctx, err, token) {
 		err = do(c.authorize(ctx))
 	}
+	if err != nil && ctx.Err() != nil && token != "" {
+		c.login.unanswered(ctx, token)
+	}
 	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok { // from Txn
 		return serverError{status.New(known.Code(), known.Error()), "/etcdserverpb.KV/Txn"}
 	}

@@ -34,7 +34,8 @@ type login struct {
 
 	mu      sync.Mutex // guards the fields below
 	token   string
-	learner bool // the member accepts no logins
+	link    *link // on which the token was issued
+	learner bool  // the member accepts no logins
 	tried   time.Time
 	err     error
 	flight  chan struct{} // closed when the running login ends; nil if none is running
@@ -94,11 +95,26 @@ func (l *login) try(done chan struct{}) {
 	ctx, cancel := context.WithTimeout(l.conn.channel.ctx, LinearizableTimeout)
 	defer cancel()
 	token, err := l.authenticate(ctx)
+	link := l.conn.channel.connected()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.flight, l.err = nil, err
 	if err == nil {
-		l.token = token
+		l.token, l.link = token, link
+	}
+}
+
+// unanswered starts a login after a call with that token has timed out, if the token is from an
+// earlier connection. A simple token contains a raft index, and etcd lets each call wait until
+// it has applied that index. After a restore or a wipe, that may never happen.
+func (l *login) unanswered(ended context.Context, token string) {
+	link := l.conn.channel.connected()
+	l.mu.Lock()
+	earlier := link != nil && link != l.link
+	l.mu.Unlock()
+
+	if earlier {
+		l.ensure(ended, token)
 	}
 }
 
