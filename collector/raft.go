@@ -17,7 +17,7 @@ var (
 		"Revision up to which the member's keyspace has been compacted, 0 for never. It comes from the digest, or else from the hash collector.", "cluster", "member")
 )
 
-var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision}
+var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision, revisionMark, revisionWentBack, dataDiffers}
 
 func collectRaft(s *sink, view *fleet.View) {
 	for i := range view.Verdict.Members {
@@ -32,6 +32,7 @@ func collectRaft(s *sink, view *fleet.View) {
 		number(s, revision, m.Status.Revision, m.Label)
 	}
 	collectCompactRevisions(s, view)
+	collectRevisionMark(s, view)
 }
 
 // collectCompactRevisions prefers the revisions in the digest, which are newer

@@ -113,8 +113,10 @@ func observed(name string, list []cluster.ListedMember, said ...answer) view {
 		}
 	}
 	v := cluster.Judge(o)
+	mark, _ := cluster.RevisionMark{}.Next(new(cluster.RevisionMark{}.Check(o, &v)), o.End)
 	return view{fleet.View{
 		Verdict:    v,
+		Mark:       mark,
 		Quotas:     quotas(v, nil),
 		Thresholds: config.Thresholds(nil).Effective(v.Voters.V, v.Voters.OK),
 		Rounds:     12,

@@ -838,3 +838,78 @@ groups:
             watchers, more than twice as many as a day ago.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # A revision never goes back. Members are scraped at different times, so these rules compare
+  # with values that are older than a scrape interval, and miss a loss of less than three
+  # minutes of writes.
+  - name: etcd-native-revision
+    rules:
+      # The position of each member that has a leader. A pod keeps its name through a
+      # restore, but not its address. A new cluster ID comes with new member IDs.
+      - record: etcd_server:revision
+        expr: >-
+          max by (cluster, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "instance", "", "pod", ".+"))
+      - record: etcd_server:applied
+        expr: >-
+          max by (cluster, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "instance", "", "pod", ".+"))
+
+      # The highest position among the peers of each member. One job may have several clusters.
+      - record: etcd_server:peer_revision
+        expr: >-
+          max by (cluster, via, server_id) (label_replace(label_replace(label_join(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "Remote", "(.*)"))
+      - record: etcd_server:peer_applied
+        expr: >-
+          max by (cluster, via, server_id) (label_replace(label_replace(label_join(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "Remote", "(.*)"))
+
+      # A follower may be behind its old revision after a restart, but a leader has all entries.
+      - record: etcd_server:revision_fell
+        expr: >-
+          group by (cluster, via) (
+            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            and on (cluster, via, server_id) etcd_server:leader
+          )
+
+      - alert: EtcdServerRevisionWentBack
+        expr: max by (cluster, via) (last_over_time(etcd_server:revision_fell[1h]))
+        labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
+        annotations:
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          description: >-
+            Within the last hour, the leader of {{ $labels.cluster }} had a lower revision than before: the cluster was
+            restored from a backup, or has lost its data. Clients that were watching miss changes until they are
+            restarted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The member has applied all that its peers had, and has not reached their revision.
+      # A member that is only behind has not applied as much. `for` is longer than the
+      # offset, during which a restored cluster is compared with its past.
+      - alert: EtcdServerMemberDataDiffers
+        expr: >-
+          group by (cluster, via, instance, pod, member) (
+            last_over_time(etcd_server:revision[3m]) < on (cluster, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            and
+            last_over_time(etcd_server:applied[3m]) >= on (cluster, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_applied[3m] offset 3m)
+          )
+        for: 10m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has other data than its peers.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
+            {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -68,6 +68,7 @@ const exporterRules = "etcd-monitor.rules.yml"
 // exporterAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const exporterAlerts = `
+EtcdMemberDataDiffers EtcdRevisionWentBack
 EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
 EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
 EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
@@ -124,7 +125,8 @@ var origins = map[string]string{exporterRules: "exporter", nativeRules: "native"
 
 // pages are the kinds of fault for which a person may be paged.
 var pages = strings.Fields(`quorum_lost cluster_unreachable split_brain cluster_id_mismatch network_partition alarm_active
-	data_inconsistent database_near_quota certificate_expiring wal_fsync_slow latency_slo_burn grpc_error_budget_burn monitor_down`)
+	data_inconsistent database_near_quota certificate_expiring wal_fsync_slow latency_slo_burn grpc_error_budget_burn monitor_down
+	revision_went_back member_data_differs`)
 
 func TestLabels(t *testing.T) {
 	for file, origin := range origins {

@@ -35,6 +35,7 @@ type member struct {
 	RaftApplied        *uint64             `json:"raft_applied_index"`
 	Lag                *uint64             `json:"raft_lag_entries"`
 	Revision           *int64              `json:"revision"`
+	DataDiffers        *bool               `json:"data_differs"`
 	Alarms             []string            `json:"alarms"`
 	Errors             []endpointError     `json:"errors"`
 	CertExpires        *time.Time          `json:"cert_expires_at"`
@@ -90,6 +91,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.DBSize, a.DBSizeInUse = known(g, "db_size", st.DBSize, silent), known(g, "db_size_in_use", st.DBInUse, silent)
 	a.RaftIndex, a.RaftApplied = known(g, "raft_index", st.RaftIndex, silent), known(g, "raft_applied_index", st.Applied, silent)
 	a.Revision = known(g, "revision", st.Revision, silent)
+	a.DataDiffers = known(g, "data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions")
 	a.Quota = finite(g, "quota_bytes", s.quota, "neither the member nor the configuration has a quota")
 	a.CertExpires = known(g, "cert_expires_at", certificateOf(view, a.ClientURLs), "the member presented no certificate")
 	return a

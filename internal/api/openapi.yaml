@@ -1482,7 +1482,7 @@ components:
       type: object
       additionalProperties: false
       required: [cluster, state, healthy, degraded, summary, leader_id, leader_name, has_leader, has_quorum, member_count, voter_count, learner_count, healthy_members, quorum_size, failure_tolerance, leader_changes,
-        last_leader_change, network_partition, split_brain, alarms, raft_term, version, versions, version_findings, upgrades, reasons, errors, unavailable, last_check]
+        last_leader_change, network_partition, split_brain, revision_went_back, alarms, raft_term, version, versions, version_findings, upgrades, reasons, errors, unavailable, last_check]
       properties:
         cluster: {type: string}
         state:
@@ -1505,6 +1505,7 @@ components:
         last_leader_change: {type: string, format: date-time, nullable: true, description: Null if none was observed.}
         network_partition: {type: boolean, description: A member that responds seems to be cut off from the others.}
         split_brain: {type: boolean, nullable: true}
+        revision_went_back: {type: boolean, nullable: true, description: 'The revision fell within the last hour, as after a restore or a loss of all data.'}
         alarms:
           type: array
           items: {$ref: '#/components/schemas/Alarm'}
@@ -1575,7 +1576,7 @@ components:
       type: object
       additionalProperties: false
       required: [id, name, peer_urls, client_urls, state, is_healthy, is_leader, is_learner, is_started, reachable, confirmed, partition_suspected, rtt_ms, db_size, db_size_in_use, quota_bytes, version,
-        raft_term, raft_index, raft_applied_index, raft_lag_entries, revision, alarms, errors, cert_expires_at, unavailable]
+        raft_term, raft_index, raft_applied_index, raft_lag_entries, revision, data_differs, alarms, errors, cert_expires_at, unavailable]
       properties:
         id: {type: string, pattern: '^[0-9a-f]{1,16}$'}
         name: {type: string}
@@ -1605,6 +1606,7 @@ components:
         raft_applied_index: {type: integer, nullable: true}
         raft_lag_entries: {type: integer, nullable: true}
         revision: {type: integer, nullable: true}
+        data_differs: {type: boolean, nullable: true, description: Its revision contradicted that of the other members within the last hour.}
         alarms:
           type: array
           items: {type: string}
@@ -2078,7 +2080,7 @@ components:
       type: string
       enum: [cluster_connected, cluster_unreachable, cluster_reachable, quorum_lost, quorum_restored, cluster_replaced, leader_changed, split_brain_detected, split_brain_cleared, partition_detected, partition_healed, member_added,
         member_removed, member_promoted, member_started, member_down, member_up, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
-        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed]
+        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, revision_went_back, member_data_differs]
     Event:
       description: An event.
       type: object

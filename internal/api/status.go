@@ -36,6 +36,7 @@ type clusterStatus struct {
 	LastLeaderChange *time.Time          `json:"last_leader_change"`
 	NetworkPartition bool                `json:"network_partition"`
 	SplitBrain       *bool               `json:"split_brain"`
+	RevisionWentBack *bool               `json:"revision_went_back"`
 	Alarms           []alarmStatus       `json:"alarms"`
 	RaftTerm         *uint64             `json:"raft_term"`
 	Version          *string             `json:"version"`
@@ -116,6 +117,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	s.MemberCount = known(g, "member_count", memberCount(v), noList)
 	s.RaftTerm = known(g, "raft_term", v.Term, "no member has a confirmed term")
 	s.SplitBrain = known(g, "split_brain", splitBrain(v), "no member responded")
+	s.RevisionWentBack = known(g, "revision_went_back", view.Mark.WentBack(), "no member with a quorum returned its revision, or a lower one is not confirmed yet")
 	for _, state := range h.Members {
 		if state == cluster.Healthy {
 			s.HealthyMembers++

@@ -75,6 +75,7 @@ type Circumstances struct {
 	Growth       map[ID]Growth
 	Disks        map[ID]Disk
 	Diverged     Opt[bool] // result of the last comparison of the members' data
+	Mark         RevisionMark
 	Certificates []Certificate
 	// SlowWatchers have been behind for minutes.
 	SlowWatchers map[ID]float64
@@ -131,11 +132,13 @@ func Assess(c Circumstances) Health {
 		a.add("not_observed", SeverityUnknown, "", "", "The cluster has not been checked yet.")
 	} else {
 		a.quorum()
+		a.revision()
 		a.tolerance()
 		for i := range c.Verdict.Members {
 			m := &c.Verdict.Members[i]
 			first := len(a.reasons)
 			a.member(m)
+			a.otherData(m)
 			a.release(m)
 			a.database(m)
 			a.disk(m)

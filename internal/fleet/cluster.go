@@ -37,6 +37,7 @@ type monitor struct {
 	readings readings
 	recent   recent
 	problems problems
+	mark     storedMark
 
 	users sync.WaitGroup // callers that are using the monitor, and its background work
 
@@ -146,6 +147,7 @@ func (m *monitor) observe(ctx context.Context) cluster.Verdict {
 		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
 	}
 	m.discovery.await(ctx)
+	m.awaitMark()
 	return m.observer.Observe(ctx).Verdict
 }
 
@@ -170,6 +172,8 @@ func (m *monitor) record(r observe.Round) {
 		}
 	}
 	m.publish(t.events()...)
+	m.publish(revisionEvents(&v, r.Found)...)
+	m.keepMark()
 	if !t.late() {
 		m.known = m.known.next(v)
 	}
@@ -212,6 +216,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}
+	view.Mark = m.observer.Mark().At(now)
 	view.Endpoints = map[cluster.ID]string{}
 	for _, e := range m.observer.Members() {
 		view.Endpoints[e.Member] = e.URL

@@ -29,6 +29,8 @@ var eventTypes = map[store.EventType]struct {
 	store.QuorumLost:         {store.Critical, "quorum lost"},
 	store.QuorumRestored:     {store.Info, "quorum restored"},
 	store.ClusterReplaced:    {store.Warning, "another cluster answers"},
+	store.RevisionWentBack:   {store.Critical, "revision went back"},
+	store.MemberDataDiffers:  {store.Critical, "member has other data"},
 	store.LeaderChanged:      {store.Info, "leader changed"},
 	store.SplitBrainDetected: {store.Critical, "split brain"},
 	store.SplitBrainCleared:  {store.Info, "split brain is over"},

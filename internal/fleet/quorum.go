@@ -64,7 +64,7 @@ func (q *lastQuorum) complete(v cluster.Verdict) cluster.Verdict {
 	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(last.Start.Add(last.Took)) > substituteAge {
 		return v
 	}
-	v.Up = v.Up || last.Up // without any answer, nobody had the time
+	v.Up = v.Up || last.Up      // without any answer, nobody had the time
 	voters := last.Voters.Or(1) // Without a member list, the loss of any voter may have cost the quorum.
 	if cluster.IsFalse(last.HasQuorum) || lostVoters(v) <= voters-cluster.QuorumSize(voters) {
 		v.HasQuorum, v.HasLeader, v.QuorumUnknown = last.HasQuorum, last.HasLeader, ""

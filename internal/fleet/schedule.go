@@ -68,6 +68,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 	if w.Digest {
 		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
 	}
+	wg.Go(func() { m.resumeMark(ctx) })
 	wg.Go(func() { m.refill(ctx, w.MetricsInterval) })
 	if w.HashInterval > 0 {
 		background.Repeat(ctx, &wg, w.HashInterval, func() time.Duration { return m.checkHashes(ctx, w.HashInterval) })

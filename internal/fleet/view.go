@@ -17,6 +17,7 @@ type View struct {
 	Verdict    cluster.Verdict
 	Health     cluster.Health
 	Track      cluster.Track
+	Mark       cluster.RevisionMark          // its findings are those that have not expired
 	Growth     map[cluster.ID]cluster.Growth // by member; only members that grow measurably
 	Quotas     map[cluster.ID]cluster.Quota  // by member; only members whose quota is known
 	Disks      map[cluster.ID]cluster.Disk   // by member; only members whose own metrics are read
@@ -86,7 +87,7 @@ type Advertised struct {
 // circumstances returns the facts by which the health of a cluster is judged.
 func circumstances(v *View, now time.Time) cluster.Circumstances {
 	c := cluster.Circumstances{
-		Verdict: v.Verdict, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks,
+		Verdict: v.Verdict, Mark: v.Mark, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks,
 		Certificates: v.Certificates, Compaction: v.compaction(), Limits: limitsOf(v.Thresholds), Now: now,
 	}
 	for id, u := range v.Usage {

@@ -47,6 +47,9 @@ type Options struct {
 type Round struct {
 	cluster.Observation
 	Verdict cluster.Verdict
+	// Found has the findings about the revision that this round was the first to make. It is
+	// set only for OnRound; see Observer.Mark for all of them.
+	Found []cluster.RevisionFinding
 }
 
 // judged returns the round with its verdict.
@@ -76,6 +79,7 @@ type Observer struct {
 	claim     cluster.Claim          // confirmed in the last round
 	rivals    []cluster.ID           // the cluster IDs of the last round that saw more than one
 	lister    string                 // URL of the endpoint to ask for the member list
+	mark      cluster.RevisionMark
 	closed    bool
 
 	advertised     []Advertised

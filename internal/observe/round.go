@@ -21,6 +21,7 @@ type round struct {
 	start time.Time
 	prior cluster.Claim
 	known []cluster.ListedMember
+	mark  cluster.RevisionMark // from before the first request
 	// rivals are the cluster IDs of the last round that saw more than one.
 	rivals []cluster.ID
 	// missing are advertised addresses that are tried in the background, each
@@ -49,7 +50,7 @@ func (c *Observer) startRound() running {
 	r := &round{c: c, start: time.Now()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r.prior, r.known, r.rivals = c.claim, c.list, c.rivals
+	r.prior, r.known, r.rivals, r.mark = c.claim, c.list, c.rivals, c.mark
 	for _, e := range c.endpoints {
 		if e.spare {
 			continue
@@ -113,10 +114,11 @@ func (r *round) run(ctx context.Context) {
 	r.mu.Lock()
 	r.over = &result
 	r.mu.Unlock()
+	found := r.checkRevisions(&result)
 	r.c.learn(r, result.Verdict)
 	r.c.release(r.asked)
 	if r.c.opts.OnRound != nil {
-		r.c.opts.OnRound(result)
+		r.c.opts.OnRound(Round{Observation: result.Observation, Verdict: result.Verdict, Found: found})
 	}
 }
 

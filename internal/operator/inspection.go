@@ -53,7 +53,7 @@ var inspections = map[string]func(*answer) (metav1.ConditionStatus, string){
 	v1alpha1.InspectConsistency: func(a *answer) (metav1.ConditionStatus, string) {
 		for _, r := range a.Reasons {
 			switch r.Code {
-			case "data_inconsistent", "split_brain", "cluster_id_mismatch":
+			case "data_inconsistent", "member_data_differs", "revision_went_back", "split_brain", "cluster_id_mismatch":
 				return metav1.ConditionFalse, r.Message
 			}
 		}

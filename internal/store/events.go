@@ -69,6 +69,8 @@ const (
 	QuorumLost         EventType = "quorum_lost"
 	QuorumRestored     EventType = "quorum_restored"
 	ClusterReplaced    EventType = "cluster_replaced" // another cluster answers at its endpoints
+	RevisionWentBack   EventType = "revision_went_back"
+	MemberDataDiffers  EventType = "member_data_differs"
 	LeaderChanged      EventType = "leader_changed"
 	SplitBrainDetected EventType = "split_brain_detected"
 	SplitBrainCleared  EventType = "split_brain_cleared"
@@ -100,6 +102,7 @@ const (
 
 // EventTypes lists all types of events.
 var EventTypes = []EventType{
+	RevisionWentBack, MemberDataDiffers,
 	ClusterConnected, ClusterUnreachable, ClusterReachable, QuorumLost, QuorumRestored, ClusterReplaced, LeaderChanged, SplitBrainDetected, SplitBrainCleared,
 	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, VersionChanged,
 	AlarmRaised, AlarmCleared, EndpointFailed, EndpointAnswers, EndpointsFound, EndpointsNotFound, KeysChanged, AlertFiring, AlertResolved,

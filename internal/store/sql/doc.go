@@ -12,6 +12,6 @@
 //	etcd_points         their values at each point in time, kept for two days
 //	etcd_sums_60 ...    the same, summed up per minute, hour and day; see store.Sum
 //	etcd_unsummed       the steps still to be summed up, or again after late points
-//	etcd_records        events, alerts, changes, benchmarks and backups, as JSON
+//	etcd_records        events, alerts, changes, benchmarks, backups and revision marks, as JSON
 //	etcd_schema         the version of this schema
 package sql

@@ -43,6 +43,7 @@ type History struct {
 	engine   engine     // nil until the database has first answered
 	moments  queue[moment]
 	records  queue[record]
+	marks    marks
 	slots    map[string]int64 // time of the last point, by cluster
 	interval time.Duration    // between points
 	stats    store.Stats
@@ -170,9 +171,13 @@ func (h *History) Keep(records ...store.Record) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range records {
+		if r.Kind == store.MarkKind {
+			h.keepMark(r)
+			continue
+		}
 		h.records.push(record{Record: r, source: h.source})
+		background.Wake(h.kick)
 	}
-	background.Wake(h.kick)
 }
 
 // Commit stores records like Keep, and returns when they are written. If it fails, they may

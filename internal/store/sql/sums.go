@@ -70,7 +70,7 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 	}
 	for kind, keep := range map[store.Kind]time.Duration{
 		store.EventKind: h.c.Events, store.AlertKind: h.c.Alerts, store.ChangeKind: h.c.Audit, store.BenchmarkKind: h.c.Benchmarks,
-		store.BackupKind: h.c.Backups,
+		store.BackupKind: h.c.Backups, store.MarkKind: markRetention,
 	} {
 		if _, err := h.db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), now.Add(-keep).UnixMilli()); err != nil {
 			errs = append(errs, fmt.Errorf("%ss: %w", kind, err))

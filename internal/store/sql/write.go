@@ -25,7 +25,10 @@ func (h *History) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return drain(ctx, h, &h.records, h.writeRecords, func(r *record) store.Kind { return r.Kind })
+	if err := drain(ctx, h, &h.records, h.writeRecords, func(r *record) store.Kind { return r.Kind }); err != nil {
+		return err
+	}
+	return h.writeMarks(ctx)
 }
 
 // drain writes the items of a queue. If the database rejects a row permanently,
