@@ -13,6 +13,7 @@ import (
 type unitTest struct {
 	Name   string
 	PromQL []struct {
+		At      string `yaml:"eval_time"`
 		Expr    string
 		Samples []struct{ Labels string } `yaml:"exp_samples"`
 	} `yaml:"promql_expr_test"`

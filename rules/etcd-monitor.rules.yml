@@ -22,6 +22,12 @@
 #   never raise an alert. So rules with a `for` fall back to the last value. They look
 #   back less far than `for`, or one bad scrape before a gap would become an alert. A
 #   restart of the exporter leaves a longer gap, which keep_firing_for bridges.
+# * Scrapes may be 5 seconds to 2 minutes apart. A sample counts until the next one, so
+#   a single scrape during an election could outlast a `for` of one minute. Such rules
+#   pause while a sample is a minute old and differs from the one before:
+#     time() - timestamp(X) >= 60 unless X == last_over_time(X[5m] offset 2m)
+# * Histograms may be stored as classic buckets, as native histograms, or as both. The
+#   buckets come first, and `or` keeps the other form from counting too.
 # * What cannot be measured has no series, so rules that need it stay silent. Other
 #   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
 #   EtcdMonitorDown.
@@ -141,6 +147,10 @@ groups:
       - alert: EtcdQuorumLost
         expr: >-
           max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
           or
           group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
           and on (cluster) etcd_monitor:unobserved
@@ -236,7 +246,12 @@ groups:
       # exporter cannot reach is down, not partitioned: it does not have this
       # series.
       - alert: EtcdNetworkPartition
-        expr: max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+          unless on (cluster, member) (
+            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60
+            unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: network_partition, type: network_partition}
@@ -252,6 +267,10 @@ groups:
         expr: >-
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
           and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -269,6 +288,10 @@ groups:
         expr: >-
           min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
@@ -881,9 +904,7 @@ groups:
   - name: etcd-monitor-probes
     rules:
       # From classic buckets, or from native histograms if Prometheus stores only
-      # those. The share of a native histogram below a bound needs a literal number,
-      # 0.1 here. With any limit other than the default, only failures then count
-      # against the error budget.
+      # those.
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: >-
           histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m])))
@@ -892,16 +913,32 @@ groups:
         expr: >-
           sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
           or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+      # The share of a native histogram below a bound needs a literal number, so each
+      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
+      # it would spoil the sums of the next six hours.
       - record: etcd_monitor:probes_slow:rate5m
         expr: >-
           etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
             sum by (cluster, member, op) (
               rate(etcd_monitor_probe_duration_seconds_bucket[5m]) and on (cluster, le) etcd_monitor:latency_bound
             )
-            or (
-              histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+            or ((
+              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
+              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
+              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
               and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-            ) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
+              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
+              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="1"}
+              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+            ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+            or etcd_monitor:probes_answered:rate5m == 0
           )
       # Missing permissions or a wrong CA are problems of our configuration, not
       # failures of etcd.
@@ -1006,17 +1043,29 @@ groups:
     rules:
       # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
       # interval, 0.5 s half the election timeout. An idle member has too few
-      # samples for a percentile.
+      # samples for a percentile. Only histogram_count() could count those of a native
+      # histogram, and vmalert does not start with that function. Proposals stand in
+      # for them, as they are what causes syncs and commits.
       - record: etcd_monitor:wal_fsync_seconds:p99
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
-          and on (cluster, member)
-          max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m])) >= 0.1
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
       - record: etcd_monitor:backend_commit_seconds:p99
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
-          and on (cluster, member)
-          max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m])) >= 0.1
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
 
       - alert: EtcdWALFsyncSlow
         expr: >-
@@ -1070,7 +1119,10 @@ groups:
       # minutes later, so a `for` of ten minutes ignores it.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m]))) > 0.15
+          (
+            histogram_quantile(0.99, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) > 0.15
         for: 10m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
         annotations:

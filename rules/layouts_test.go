@@ -2,21 +2,25 @@ package rules_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// layouts are the ways in which other people's Prometheus changes the labels of our
-// series and of etcd's. Each returns a test file with other labels, and how many series
-// it changed. The same alerts must fire, with the same labels, once each.
-var layouts = []struct {
+// layout changes the input of some files in rules/tests.
+type layout struct {
 	name, files string
 	least       int // series that change
 	relabel     func(string) (string, int)
 	except      map[string]bool
-}{
+}
+
+// layouts are the ways in which other people's Prometheus changes our series and etcd's.
+// Each returns a test file with other series, and how many it changed. The same alerts must
+// fire, with the same labels, once each. intervals_test.go has other scrape intervals.
+var layouts = []layout{
 	{"Kubernetes", "exporter_*.yml", 300, inKubernetes, nil},
 	{"labels replaced", "exporter_*.yml", 50, replaced, nil},
 	// Those two are about the number of probes, which doubles. That does no harm: it is only
@@ -28,12 +32,28 @@ var layouts = []struct {
 	{"scrapes lost", "*.yml", 300, lossy, map[string]bool{
 		"native_latency.yml": true, "native_members.yml": true, "native_raft.yml": true, "native_resources.yml": true,
 	}},
+	// Those take long, and are left to the soak test.
+	{"histograms converted", "*.yml", 300, asConverted.store, map[string]bool{
+		"exporter_budget.yml": true, "exporter_burn.yml": true, "exporter_quiet.yml": true, "native_quiet.yml": true,
+	}},
 }
 
 func TestRulesInOtherLayouts(t *testing.T) {
 	t.Parallel()
+	inLayouts(t, layouts...)
+}
+
+func TestSoakRulesWithNativeHistograms(t *testing.T) {
+	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
+		t.Skip("takes minutes: make soak")
+	}
+	inLayouts(t, layout{"converted", "*.yml", 300, asConverted.store, nil}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
+}
+
+func inLayouts(t *testing.T, all ...layout) {
+	t.Helper()
 	rules := bundled(t)
-	for _, l := range layouts {
+	for _, l := range all {
 		changed := 0
 		for _, file := range unitTests(t, l.files) {
 			original := read(t, file)
@@ -49,7 +69,7 @@ func TestRulesInOtherLayouts(t *testing.T) {
 			})
 		}
 		if changed < l.least {
-			t.Errorf("%s: only %d series have other labels", l.name, changed)
+			t.Errorf("%s: only %d series have changed", l.name, changed)
 		}
 	}
 }

@@ -60,13 +60,13 @@ func made(t *testing.T, file string, f flaw) []rule {
 
 var (
 	ranged   = regexp.MustCompile(`\b(\w+)\(([^()]*)\[(\d+[smhd])[\]:]`)
-	counting = strings.Fields("rate increase deriv changes predict_linear")
+	counting = strings.Fields("rate irate increase delta idelta deriv changes resets predict_linear")
 	// instead is a fallback to the last value, which may be short: the value itself is read first.
 	instead = regexp.MustCompile(`([\w:]+(?:\{[^}]*\})?)\s+or last_over_time\(([^()]*)\[\d+[smhd]\]\)`)
 )
 
-// A range must contain several scrapes, even if Prometheus scrapes once a
-// minute and one scrape fails. Other bundles use rate() over one minute, which
+// A range must contain several scrapes, even if Prometheus scrapes every two
+// minutes, or once a minute and one scrape fails. Other bundles use rate() over one minute, which
 // then has no result.
 func TestRangesHoldScrapes(t *testing.T) {
 	found := 0

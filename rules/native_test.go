@@ -120,6 +120,7 @@ var (
 	byRelease      = map[string][]string{ // metrics that not all releases have
 		"etcd_debugging_server_alarms":                since36,
 		"go_sched_gomaxprocs_threads":                 since36,
+		"etcd_server_request_duration_seconds":        {"3.7"},
 		"etcd_server_request_duration_seconds_bucket": {"3.7"},
 	}
 )

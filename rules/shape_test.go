@@ -183,6 +183,18 @@ func TestRulesSuitVictoriaMetrics(t *testing.T) {
 	}
 }
 
+// Prometheus 2.42, the oldest that the manual names, does not load a file with these functions.
+func TestRulesSuitOldestPrometheus(t *testing.T) {
+	unknown := regexp.MustCompile(`\b(histogram_(?:avg|stddev|stdvar|quantiles)|first_over_time|mad_over_time|sort_by_label\w*|limitk|limit_ratio)\(`)
+	for _, file := range ruleFiles {
+		for _, r := range rulesOf(t, file) {
+			if f := unknown.FindString(r.Expr); f != "" {
+				t.Errorf("%s: %s%s uses %s)", file, r.Alert, r.Record, f)
+			}
+		}
+	}
+}
+
 // Mimir and Grafana Cloud reject groups with more than 20 rules, unless somebody raises
 // their limit (ruler_max_rules_per_rule_group).
 func TestGroupsAreSmall(t *testing.T) {

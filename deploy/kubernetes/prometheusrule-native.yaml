@@ -33,6 +33,15 @@
 #   two replicas of Prometheus may have stored it twice.
 # * Unless noted otherwise, `for` is as long as the range of the increase(), so a
 #   single burst, which stays in the range for that long, does not fire an alert.
+# * Scrapes may be 5 seconds to 2 minutes apart, and each member has its own moment. A
+#   sample counts until the next one, so a single scrape around an election could outlast
+#   a `for` of one minute. Such rules pause while a sample is a minute old and differs
+#   from the one before:
+#     time() - timestamp(X) >= 60 unless X == last_over_time(X[5m] offset 2m)
+# * Histograms may be stored as classic buckets, as native histograms, or as both. The
+#   buckets come first, and `or` keeps the other form from counting too. Only
+#   histogram_count() could count the samples of a native histogram, and vmalert does not
+#   start with that function, so a counter of what causes the samples stands in.
 # * A target that cannot be scraped has no series, and that must not look like a
 #   recovery. EtcdServerMemberDown, EtcdServerMemberMissing and
 #   EtcdServerClusterUnreachable take over from the alerts that fall silent.
@@ -86,7 +95,12 @@ spec:
         # or two of five, is not a lost quorum as long as another member has one. A lost
         # scrape must not restart `for`, nor may a dead member's last leader count.
         - alert: EtcdServerQuorumLost
-          expr: max by (cluster, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+          expr: >-
+            max by (cluster, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            unless on (cluster, via) label_replace(label_join(
+              time() - timestamp(etcd_server_has_leader) >= 60
+              unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -164,11 +178,13 @@ spec:
         # Members measure the round-trip time to every peer every 30 seconds, whether
         # the peer is up or not, until it is removed from the cluster. In every
         # version of etcd, this is as good as the member list. A peer without a target
-        # was dropped by discovery, or was added and never started.
+        # was dropped by discovery, or was added and never started. The quantile of a
+        # native histogram is a number if there are new samples, and NaN if not.
         - alert: EtcdServerMemberMissing
           expr: >-
             group by (cluster, via, server_id) (label_replace(label_replace(label_join(
               increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
+              or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "To", "(.*)"))
             unless on (cluster, via, server_id) etcd_server:member
           for: 10m
@@ -191,12 +207,18 @@ spec:
             and on (cluster, via) (
               count by (cluster, via, instance) (
                 group by (cluster, via, instance, server_id) (label_replace(label_join(
-                  label_replace(etcd_network_peer_round_trip_time_seconds_count, "server_id", "$1", "To", "(.*)")
+                  label_replace(
+                    etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+                  , "server_id", "$1", "To", "(.*)")
                   or etcd_server_id
                 , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
                 and on (cluster, via, server_id) etcd_server:leader
               ) > 1
             )
+            unless on (cluster, via) label_replace(label_join(
+              time() - timestamp(etcd_server_is_leader) >= 60
+              unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -308,8 +330,11 @@ spec:
         - alert: EtcdServerWALFsyncSlow
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
-              and rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) >= 0.1
+              (
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) > 0.1
+              unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -325,8 +350,11 @@ spec:
         - alert: EtcdServerWALFsyncSlow
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.5
-              and rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) >= 0.1
+              (
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) > 0.5
+              unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 5m
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -343,8 +371,11 @@ spec:
         - alert: EtcdServerBackendCommitSlow
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m])) > 0.25
-              and rate(etcd_disk_backend_commit_duration_seconds_count[5m]) >= 0.1
+              (
+                histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
+              ) > 0.25
+              unless (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -365,7 +396,10 @@ spec:
         - alert: EtcdServerPeerRoundTripSlow
           expr: >-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
-              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
+              (
+                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+              ) > 0.15
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "peer", "$1", "To", "(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
@@ -443,17 +477,50 @@ spec:
               )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "type", "(.*)"))
 
+        # The same choice of metrics for native histograms. max() ignores those, so avg()
+        # merges what two replicas of Prometheus have stored.
+        - record: etcd_server:request_duration_seconds:p99
+          expr: >-
+            histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m)
+            or on (cluster, via)
+            histogram_quantile(0.99, sum by (cluster, via, method) (label_replace(label_replace(label_join(
+              avg by (cluster, job, via, instance, grpc_service, grpc_method) (
+                rate(grpc_server_handling_seconds{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
+              )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "grpc_method", "(.*)")))
+            or on (cluster, via)
+            histogram_quantile(0.99, sum by (cluster, via, method) (label_replace(label_replace(label_join(
+              avg by (cluster, job, via, instance, type, success) (
+                rate(etcd_server_request_duration_seconds{type!~"Compact.*"}[5m])
+              )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "type", "(.*)")))
+
         # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
         # cannot fire.
         - record: etcd_server:request_duration_measured
           expr: >-
-            group by (cluster, via) (etcd_server:request_duration_seconds_bucket:rate5m)
+            group by (cluster, via) (etcd_server:request_duration_seconds:p99)
             or on (cluster, via) 0 * group by (cluster, via) (etcd_server:member)
 
+        # Requests per second by method, which native histograms do not tell.
+        - record: etcd_server:grpc_method_requests:rate5m
+          expr: >-
+            sum by (cluster, via, method) (label_replace(label_replace(label_join(
+              max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
+                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary"}[5m])
+              )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "grpc_method", "(.*)"))
+
+        # Less than one request per second is too little for a percentile. What etcd 3.7
+        # calls ReadonlyTxn is a Txn to gRPC.
         - alert: EtcdServerGRPCRequestsSlow
           expr: >-
-            histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m) > 1
-            and on (cluster, via, method) etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"} >= 1
+            etcd_server:request_duration_seconds:p99 > 1
+            and on (cluster, via, method) (
+              etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
+              or on (cluster, via, method) etcd_server:grpc_method_requests:rate5m
+              or on (cluster, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
+            ) >= 1
           for: 10m
           labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}
           annotations:

@@ -89,6 +89,7 @@ tests:
           - {value: 3, labels: '{cluster="prod",member="m4",op="read_serializable"}'}
           - {value: 0, labels: '{cluster="prod",member="m5",op="write"}'}
           - {value: 1, labels: '{cluster="dev",member="m1",op="write"}'}
+          - {value: 0.03, labels: '{cluster="dev",member="m2",op="write"}'}
       - eval_time: 10m
         expr: round(etcd_monitor:probes_failed:rate5m, 0.01)
         exp_samples:
@@ -127,13 +128,13 @@ tests:
           - {value: 3, labels: '{cluster="prod",member="m4",op="read_serializable"}'}
           - {value: 2, labels: '{cluster="prod",member="m5",op="write"}'}
           - {value: 1, labels: '{cluster="dev",member="m1",op="write"}'}
-          - {value: 0, labels: '{cluster="dev",member="m2",op="write"}'}
+          - {value: 0.03, labels: '{cluster="dev",member="m2",op="write"}'}
       - eval_time: 10m
         expr: round(etcd_monitor:probes_bad:ratio5m, 0.001)
         exp_samples:
           - {value: 0.167, labels: '{cluster="prod",op="write"}'}
           - {value: 0.75, labels: '{cluster="prod",op="read_serializable"}'}
-          - {value: 0.05, labels: '{cluster="dev",op="write"}'}
+          - {value: 0.07, labels: '{cluster="dev",op="write"}'}
 
   # m1 was slow in the last two minutes, and so was m3, with native histograms. The
   # exporters disagree on m2. m4 has too few samples, m7 just enough. m5 is slower

@@ -198,6 +198,17 @@ tests:
     promql_expr_test:
       - {eval_time: 20m, expr: 'count_over_time(ALERTS{alertname="EtcdRevisionLag",alertstate="firing"}[20m])', exp_samples: []}
 
+  - name: a member that restarts every ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x9 1+1x9 1+1x9 1+1x9'}
+    promql_expr_test:
+      - {eval_time: 29m, expr: 'ALERTS{alertname="EtcdMemberRestarting"}', exp_samples: []}
+      - eval_time: 30m
+        expr: ALERTS{alertname="EtcdMemberRestarting",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdMemberRestarting",alertstate="firing",cluster="prod",member="m1",severity="warning",origin="exporter",kind="member_restarting",type="cluster_health"}'}
+
   # It runs for 40 seconds at a time. A rolling restart, with one restart of each member, is
   # normal.
   - name: a member that keeps restarting

@@ -38,8 +38,11 @@ const (
 	// maxAnswer is the maximum size of a response, in bytes: 1000 points of 300 members.
 	// Nine are read at the same time.
 	maxAnswer = 8 << 20
-	// shortest is the minimum step: a shorter one could contain no scrape.
+	// shortest is the minimum step, and Prometheus' default scrape interval.
 	shortest = time.Minute
+	// oneScrape contains a scrape at the longest supported interval, two minutes, even if
+	// that is late. twoScrapes contains the two that a rate needs.
+	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
 )
 
 // Reader queries the figures for a store.Past. It is safe for concurrent use.
@@ -111,16 +114,23 @@ func (l login) RoundTrip(r *http.Request) (*http.Response, error) {
 func query(figure store.Figure, name, cluster string, a store.Aggregate, step time.Duration) string {
 	selector := fmt.Sprintf("{cluster=%s}", strconv.Quote(cluster))
 	over := model.Duration(step).String()
-	if strings.HasSuffix(name, "_bucket") { // the rate needs two scrapes
-		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%s%s[%s])))", name, selector, model.Duration(max(step, 5*time.Minute)))
+	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
+		// Prometheus may store only the native form, which max() would ignore.
+		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
+			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, twoScrapes)))
 	}
 	if a == store.Worst {
 		a = store.Figures[figure].Worst
 	}
+	values := fmt.Sprintf("%s_over_time(%s%s[%s])", a, name, selector, over)
 	if a == store.P95 {
-		return fmt.Sprintf("max by (member) (quantile_over_time(0.95, %s%s[%s]))", name, selector, over)
+		values = fmt.Sprintf("quantile_over_time(0.95, %s%s[%s])", name, selector, over)
 	}
-	return fmt.Sprintf("max by (member) (%s_over_time(%s%s[%s]))", a, name, selector, over)
+	if step < oneScrape {
+		// A step between two scrapes has the value of the first, unless the series has ended.
+		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrape))
+	}
+	return "max by (member) (" + values + ")"
 }
 
 // Past implements store.Archive. Each sum has a single value: s.Aggregate over

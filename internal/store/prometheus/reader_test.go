@@ -47,6 +47,11 @@ func past(from time.Time) string {
 	series("etcd_monitor_member_up", members, one)
 	series("etcd_monitor_member_db_size_bytes", members, func(i int) float64 { return float64(1000 + i) })
 	series("etcd_monitor_member_rtt_seconds", members, func(i int) float64 { return 0.001 * float64(1+i%4) })
+
+	// Another cluster is scraped every two minutes, for ten minutes.
+	for i := range 6 {
+		fmt.Fprintf(&b, "etcd_monitor_cluster_has_quorum{cluster=\"seldom\"} 1 %d\n", from.Unix()+int64(120*i+7))
+	}
 	b.WriteString("# EOF\n")
 	return b.String()
 }
@@ -130,6 +135,10 @@ func TestPast(t *testing.T) {
 	none, err := reader.Past(t.Context(), store.Span{Cluster: `we"st`, From: from, To: time.Now(), Most: 100})
 	if err != nil || len(none.Rows) > 0 {
 		t.Errorf("for an unknown cluster: %v %v", none.Rows, err)
+	}
+	seldom, err := reader.Past(t.Context(), store.Span{Cluster: "seldom", From: from, To: from.Add(time.Hour), Step: time.Minute})
+	if err != nil || len(seldom.Rows) != 12 {
+		t.Errorf("six scrapes, two minutes apart, give %d rows of a minute, want 12: %v", len(seldom.Rows), err)
 	}
 
 	// A part of its storage that does not respond.
