@@ -26,6 +26,8 @@ etcd:
   # Also monitor members that are not in the endpoints. Defaults to false if a
   # password is configured.
   discover_members: true
+  # Read the members' own metrics. Set it to false if they cannot offer them.
+  member_metrics: true
   # --quota-backend-bytes of etcd, if neither Status nor the members' metrics report it.
   db_quota_bytes: 0
   # The files are reloaded when they change. "enabled: false" turns TLS off.

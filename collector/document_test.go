@@ -166,7 +166,22 @@ func labelTables() []labelTable {
 		}
 		last.values = append(last.values, [2]string{name, value})
 	}
-	return tables
+	return append(tables, blindSpotTables()...)
+}
+
+func blindSpotTables() []labelTable {
+	subjects := labelTable{"subject: blind spots", "meaning", "subject", []*family{blindSpot}, nil}
+	for _, s := range cluster.Subjects {
+		subjects.values = append(subjects.values, [2]string{string(s), s.Help()})
+	}
+	reasons := labelTable{"reason: blind spots", "meaning", "reason", []*family{blindSpot}, nil}
+	for _, r := range cluster.BlindReasons {
+		reasons.values = append(reasons.values, [2]string{string(r), r.Help()})
+	}
+	for _, r := range cluster.Reasons {
+		reasons.values = append(reasons.values, [2]string{string(r), "See [why a call failed](#reason-why-a-call-failed)."})
+	}
+	return []labelTable{subjects, reasons}
 }
 
 // Every label value that occurs in a scenario is documented. The exception is

@@ -23,7 +23,7 @@ var (
 )
 
 var scrapeFamilies = []*family{
-	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration,
+	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot,
 }
 
 func collectScrape(s *sink, view *fleet.View) {
@@ -34,6 +34,7 @@ func collectScrape(s *sink, view *fleet.View) {
 		s.add(scrapeRPCs, float64(n), method)
 	}
 	collectRejected(s, view)
+	collectBlindSpots(s, view)
 }
 
 // collectRejected adds a counter for each field of each member, starting at 0:

@@ -1457,6 +1457,18 @@ components:
         to: {type: string, description: 'The version, or a later release of the same minor version.'}
         text: {type: string, description: What to consider; may be empty.}
         link: {type: string}
+    BlindSpot:
+      description: Something that could not be checked. It does not change the state by itself.
+      type: object
+      additionalProperties: false
+      required: [subject, member, where, reason, message, error]
+      properties:
+        subject: {type: string, description: One of the subjects in docs/metrics.md.}
+        member: {type: string, description: Empty if it is not about one known member.}
+        where: {type: string, description: 'The URL, file or key that was tried. It may be empty.'}
+        reason: {type: string, description: One of the reasons in docs/metrics.md.}
+        message: {type: string, description: What is unknown as a result.}
+        error: {type: string, description: The error as it occurred. It may be empty.}
     EndpointError:
       description: An endpoint to which requests fail.
       type: object
@@ -1482,7 +1494,7 @@ components:
       type: object
       additionalProperties: false
       required: [cluster, state, healthy, degraded, summary, leader_id, leader_name, has_leader, has_quorum, member_count, voter_count, learner_count, healthy_members, quorum_size, failure_tolerance, leader_changes,
-        last_leader_change, network_partition, split_brain, revision_went_back, alarms, raft_term, version, versions, version_findings, upgrades, reasons, errors, unavailable, last_check]
+        last_leader_change, network_partition, split_brain, revision_went_back, alarms, raft_term, version, versions, version_findings, upgrades, reasons, blind_spots, errors, unavailable, last_check]
       properties:
         cluster: {type: string}
         state:
@@ -1525,6 +1537,9 @@ components:
         reasons:
           type: array
           items: {$ref: '#/components/schemas/Reason'}
+        blind_spots:
+          type: array
+          items: {$ref: '#/components/schemas/BlindSpot'}
         errors:
           type: array
           items: {$ref: '#/components/schemas/EndpointError'}

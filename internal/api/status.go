@@ -17,36 +17,37 @@ import (
 
 // clusterStatus is the response about one cluster.
 type clusterStatus struct {
-	Cluster          string              `json:"cluster"`
-	State            cluster.HealthState `json:"state"`
-	Healthy          bool                `json:"healthy"`
-	Degraded         bool                `json:"degraded"`
-	Summary          string              `json:"summary"`
-	LeaderID         *string             `json:"leader_id"`
-	LeaderName       *string             `json:"leader_name"`
-	HasLeader        *bool               `json:"has_leader"`
-	HasQuorum        *bool               `json:"has_quorum"`
-	MemberCount      *int                `json:"member_count"`
-	VoterCount       *int                `json:"voter_count"`
-	LearnerCount     *int                `json:"learner_count"`
-	HealthyMembers   int                 `json:"healthy_members"`
-	QuorumSize       *int                `json:"quorum_size"`
-	FailureTolerance *int                `json:"failure_tolerance"`
-	LeaderChanges    int                 `json:"leader_changes"`
-	LastLeaderChange *time.Time          `json:"last_leader_change"`
-	NetworkPartition bool                `json:"network_partition"`
-	SplitBrain       *bool               `json:"split_brain"`
-	RevisionWentBack *bool               `json:"revision_went_back"`
-	Alarms           []alarmStatus       `json:"alarms"`
-	RaftTerm         *uint64             `json:"raft_term"`
-	Version          *string             `json:"version"`
-	Versions         []string            `json:"versions"`
-	VersionFindings  []diagnose.Finding  `json:"version_findings"`
-	Upgrades         []diagnose.Upgrade  `json:"upgrades"`
-	Reasons          []reason            `json:"reasons"`
-	Errors           []endpointError     `json:"errors"`
-	Unavailable      gaps                `json:"unavailable"`
-	LastCheck        time.Time           `json:"last_check"`
+	Cluster          string               `json:"cluster"`
+	State            cluster.HealthState  `json:"state"`
+	Healthy          bool                 `json:"healthy"`
+	Degraded         bool                 `json:"degraded"`
+	Summary          string               `json:"summary"`
+	LeaderID         *string              `json:"leader_id"`
+	LeaderName       *string              `json:"leader_name"`
+	HasLeader        *bool                `json:"has_leader"`
+	HasQuorum        *bool                `json:"has_quorum"`
+	MemberCount      *int                 `json:"member_count"`
+	VoterCount       *int                 `json:"voter_count"`
+	LearnerCount     *int                 `json:"learner_count"`
+	HealthyMembers   int                  `json:"healthy_members"`
+	QuorumSize       *int                 `json:"quorum_size"`
+	FailureTolerance *int                 `json:"failure_tolerance"`
+	LeaderChanges    int                  `json:"leader_changes"`
+	LastLeaderChange *time.Time           `json:"last_leader_change"`
+	NetworkPartition bool                 `json:"network_partition"`
+	SplitBrain       *bool                `json:"split_brain"`
+	RevisionWentBack *bool                `json:"revision_went_back"`
+	Alarms           []alarmStatus        `json:"alarms"`
+	RaftTerm         *uint64              `json:"raft_term"`
+	Version          *string              `json:"version"`
+	Versions         []string             `json:"versions"`
+	VersionFindings  []diagnose.Finding   `json:"version_findings"`
+	Upgrades         []diagnose.Upgrade   `json:"upgrades"`
+	Reasons          []reason             `json:"reasons"`
+	BlindSpots       []diagnose.BlindSpot `json:"blind_spots"`
+	Errors           []endpointError      `json:"errors"`
+	Unavailable      gaps                 `json:"unavailable"`
+	LastCheck        time.Time            `json:"last_check"`
 }
 
 type reason struct {
@@ -107,6 +108,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: gaps{}, LastCheck: timeOf(v.Start),
 	}
 	s.VersionFindings, s.Upgrades = diagnose.Versions(view)
+	s.BlindSpots = diagnose.BlindSpotsOf(view)
 	g := &s.Unavailable
 	why := cmp.Or(v.QuorumUnknown.Help(), "it could not be determined")
 	s.HasQuorum, s.HasLeader = known(g, "has_quorum", v.HasQuorum, why), known(g, "has_leader", v.HasLeader, why)

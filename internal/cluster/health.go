@@ -44,6 +44,8 @@ type Health struct {
 	State   HealthState
 	Reasons []HealthReason         // worst first; none when it is healthy
 	Members map[string]HealthState // health of each member on its own, by label
+
+	unchecked string // see the function of that name
 }
 
 // HealthReason is one thing that keeps a cluster from being healthy.
@@ -61,7 +63,7 @@ type HealthReason struct {
 // Summary describes the health in one sentence: the worst reason.
 func (h Health) Summary() string {
 	if len(h.Reasons) == 0 {
-		return "There is a quorum, and every member answers."
+		return "There is a quorum, and every member answers." + h.unchecked
 	}
 	return h.Reasons[0].Text
 }
@@ -81,6 +83,7 @@ type Circumstances struct {
 	SlowWatchers map[ID]float64
 	// Compaction is known only for clusters that Kubernetes compacts.
 	Compaction Opt[Compaction]
+	BlindSpots []BlindSpot
 	Limits     Limits
 	Now        time.Time
 }
@@ -127,7 +130,7 @@ const (
 // and add no judgement of their own.
 func Assess(c Circumstances) Health {
 	a := &assessment{Circumstances: c}
-	h := Health{Members: map[string]HealthState{}}
+	h := Health{Members: map[string]HealthState{}, unchecked: unchecked(c.BlindSpots)}
 	if c.Verdict.Start.IsZero() {
 		a.add("not_observed", SeverityUnknown, "", "", "The cluster has not been checked yet.")
 	} else {
@@ -219,6 +222,8 @@ func (a *assessment) quorum() {
 			"The endpoints belong to %d different clusters.", len(v.ClusterIDs))
 	}
 	switch {
+	case !v.Up && v.imitated():
+		a.add("not_etcd", SeverityUnknown, "", "", "The server answers, but it only imitates etcd, so its health cannot be judged.")
 	case !v.Up && v.QuorumUnknown != UnknownDeadlineTooShort:
 		a.add("unreachable", Critical, "", "EtcdClusterUnreachable", "%s", unreachable(v.Failed))
 	case !v.HasQuorum.OK:

@@ -1,9 +1,12 @@
 package cluster
 
-// Help explains a reason to an operator in one sentence.
-func (r Reason) Help() string { return reasonHelp[r] }
+import "cmp"
 
-// Help explains in one sentence why has_quorum is unknown.
+// Help explains a reason to an operator in one sentence.
+func (r Reason) Help() string { return cmp.Or(reasonHelp[r], reasonWording[r].text) }
+
+// Help explains in one sentence why has_quorum is unknown. It gives no advice, because that differs
+// between a scrape and a request to the API.
 func (u Unknown) Help() string { return unknownHelp[u] }
 
 var reasonHelp = map[Reason]string{
@@ -36,6 +39,6 @@ var unknownHelp = map[Unknown]string{
 	UnknownProxy:             "The member that answers is missing from its own member list, which is typical of etcd's grpc-proxy.",
 	UnknownNoMemberList:      "No member returned a member list, so the voters are not known.",
 	UnknownUnconfigured:      "Some voters are not reachable through any endpoint, and they may form a quorum.",
-	UnknownDeadlineTooShort:  "The timeout left less than two seconds for a read, and an election alone can take that long. Increase the scrape timeout.",
+	UnknownDeadlineTooShort:  "The reads had less than two seconds when the answer was due, and an election alone can take that long.",
 	UnknownInconclusiveReads: "Reads failed, but for a reason that does not prove that the quorum is lost.",
 }

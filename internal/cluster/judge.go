@@ -33,6 +33,7 @@ func Judge(o Observation) Verdict {
 	v.lags()
 	v.alarms(o.Answers)
 	v.failures(o, r)
+	v.blindSpots(o, list)
 	return v
 }
 

@@ -157,7 +157,9 @@ type Read struct {
 	From     Identity   // header.cluster_id and member_id, zero if the answer had no header
 	Term     uint64     // header.raft_term, 0 if the answer had no header
 	Revision Opt[int64] // header.revision
-	Took     time.Duration
+	// LoginUnused: a login is configured, but the read was served without it.
+	LoginUnused bool
+	Took        time.Duration
 }
 
 // Confirmed reports whether the read proves a quorum.

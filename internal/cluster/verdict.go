@@ -35,6 +35,10 @@ type Verdict struct {
 	// StrayAlarms name no member, or one that is not in Members, such as a removed one.
 	StrayAlarms []Alarm
 	Failed      []EndpointFailure
+	// BlindSpots are what the requests of this round could not show.
+	BlindSpots []BlindSpot
+	// LoginUnused: a login is configured, but a member served a read without it.
+	LoginUnused bool
 	// List is the member list that was used, ordered by ID. It is confirmed if
 	// MembershipStale is known and false.
 	List []ListedMember

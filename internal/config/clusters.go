@@ -17,6 +17,7 @@ func (d *document) cluster(path string) Cluster {
 	c.DiscoverMembers = d.orElse(path+".discover_members", !c.Auth.Enabled())
 	c.Endpoints = d.urls(path+".endpoints", func(e string) (string, error) { return parseOne(e, c.TLS.Enabled) })
 	c.MetricsURLs = d.urls(path+".metrics_urls", metricsURL)
+	c.NoMemberMetrics = !d.orElse(path+".member_metrics", true)
 	c.Thresholds = d.thresholds(path)
 	if d.contradicts(path, c) {
 		return c

@@ -31,6 +31,8 @@ type Cluster struct {
 	// MetricsURLs are the canonical URLs where members serve their own metrics, if not on
 	// the client port. The metrics themselves identify the member.
 	MetricsURLs []string
+	// NoMemberMetrics: the members cannot offer their own metrics, so there is no digest.
+	NoMemberMetrics bool
 	// QuotaBytes is the --quota-backend-bytes of members that do not report it; 0 if not
 	// known.
 	QuotaBytes int64 `key:"db_quota_bytes"`

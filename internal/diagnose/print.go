@@ -54,11 +54,12 @@ type section struct {
 type item struct {
 	word     string // the severity, or ""
 	text     string
+	details  []string // lines below the text
 	commands []string
 }
 
 func sections(r Report) []section {
-	all := []section{{title: "Why", items: reasons(r)}}
+	all := []section{{title: "Why", items: reasons(r)}, blindSection(r)}
 	if r.NextFailure != "" {
 		all = append(all, section{title: "Failure tolerance", items: []item{{text: r.NextFailure}}})
 	}
@@ -111,6 +112,7 @@ func sections(r Report) []section {
 			s.items[i].text = textfile.Visible(s.items[i].text)
 			s.items[i].commands = slices.Clone(s.items[i].commands)
 			show(s.items[i].commands)
+			show(s.items[i].details)
 		}
 	}
 	return all
@@ -346,7 +348,7 @@ func text(b *strings.Builder, r Report, colours bool) {
 				word = paint(it.word) + strings.Repeat(" ", max(10-len(it.word), 1))
 			}
 			fmt.Fprintf(b, "  %s%s\n", word, it.text)
-			for _, c := range it.commands {
+			for _, c := range slices.Concat(it.details, it.commands) {
 				fmt.Fprintf(b, "    %s\n", c)
 			}
 		}
@@ -377,6 +379,9 @@ func markdown(b *strings.Builder, r Report) {
 				it.word = "**" + it.word + "**: "
 			}
 			fmt.Fprintf(b, "* %s%s\n", it.word, inert.Replace(it.text))
+			for _, detail := range it.details {
+				fmt.Fprintf(b, "  * %s\n", inert.Replace(detail))
+			}
 			if len(it.commands) > 0 {
 				fmt.Fprintf(b, "  ```sh\n  %s\n  ```\n", strings.Join(it.commands, "\n  "))
 			}

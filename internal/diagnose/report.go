@@ -33,6 +33,7 @@ type Report struct {
 	Summary     string              `json:"summary"`
 	NextFailure string              `json:"next_failure"` // what one more failure would mean
 	Reasons     []Reason            `json:"reasons"`      // worst first
+	BlindSpots  []BlindSpot         `json:"blind_spots"`
 	Members     []Member            `json:"members"`
 	Clients     []Clients           `json:"clients"`     // of the members whose own metrics are read
 	APIServers  []APIServers        `json:"api_servers"` // among them
@@ -147,7 +148,8 @@ func New(in Input) Report {
 			r.Data.Same = new(!v.Hash.Mismatch.V)
 		}
 	}
-	r.Backups = LocationOf(v)
+	r.uncompared()
+	r.Backups, r.BlindSpots = LocationOf(v), BlindSpotsOf(v)
 	r.Access, r.Environment, r.Next = access(in), environment(in.Config), append(next(in), backupSteps(v)...)
 	return r
 }

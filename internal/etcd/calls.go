@@ -70,7 +70,9 @@ func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
 			sent = start
 		}
 		if err == nil {
-			return served(resp, time.Since(sent))
+			read := served(resp, time.Since(sent))
+			read.LoginUnused = read.Outcome == cluster.ReadServed && c.login.unused()
+			return read
 		}
 		f := c.explain(c.Failure(err, since))
 		switch {

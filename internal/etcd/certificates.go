@@ -38,8 +38,10 @@ var rechecks = rate.NewLimiter(20, 50)
 type certificates struct {
 	mu    sync.Mutex // guards the fields below
 	shown map[string]presented
-	files []cluster.Certificate
-	read  time.Time // when files were last read and the handshakes last repeated
+	// unseen has the last failure at each peer URL that has not presented a certificate yet.
+	unseen map[string]cluster.Failure
+	files  []cluster.Certificate
+	read   time.Time // when files were last read and the handshakes last repeated
 }
 
 // presented are the certificates from the last handshake with an endpoint.
@@ -69,6 +71,29 @@ func (c *certificates) show(endpoint, kind string, chain []*x509.Certificate) {
 		c.shown = map[string]presented{}
 	}
 	c.shown[endpoint] = presented{time.Now(), certs}
+	delete(c.unseen, endpoint)
+}
+
+// miss records why a handshake with a peer URL failed, unless its certificate is known anyway.
+func (c *certificates) miss(endpoint string, f *cluster.Failure) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, seen := c.shown[endpoint]; seen {
+		return
+	}
+
+	if c.unseen == nil {
+		c.unseen = map[string]cluster.Failure{}
+	}
+	c.unseen[endpoint] = *f
+}
+
+// UnseenPeers returns the peer URLs whose certificates could not be read, with the reasons.
+func (d *Dialer) UnseenPeers() map[string]cluster.Failure {
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	defer certs.mu.Unlock()
+	return maps.Clone(certs.unseen)
 }
 
 func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certificate {
@@ -114,9 +139,11 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	certs.mu.Lock()
 	defer certs.mu.Unlock()
 	certs.files = files
-	maps.DeleteFunc(certs.shown, func(url string, _ presented) bool {
+	gone := func(url string) bool {
 		return !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
-	})
+	}
+	maps.DeleteFunc(certs.shown, func(url string, _ presented) bool { return gone(url) })
+	maps.DeleteFunc(certs.unseen, func(url string, _ cluster.Failure) bool { return gone(url) })
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
 		return !Secure(a.URL) || a.Peer && certs.shown[a.URL].lasting(time.Now())
 	})
@@ -142,8 +169,13 @@ func (d *Dialer) shakeHands(a Address) {
 		err = tls.Client(conn, cfg).HandshakeContext(ctx)
 		_ = conn.Close()
 	}
-	if err != nil {
-		d.log.Debug("handshake", "endpoint", a.URL, "err", err)
+	if err == nil {
+		return
+	}
+
+	d.log.Debug("handshake", "endpoint", a.URL, "err", err)
+	if a.Peer { // the other addresses get requests too, whose failures are reported
+		d.trust.certificates.miss(a.URL, &cluster.Failure{Reason: ConnectionReason(err), Text: shorten(err.Error())})
 	}
 }
 

@@ -61,7 +61,7 @@ func statusOf(r *pb.StatusResponse, took time.Duration) (st cluster.Status, prob
 func headerProblem(h *pb.ResponseHeader, term uint64) string {
 	switch {
 	case h.GetClusterId() == 0, h.GetMemberId() == 0:
-		return "the response has no cluster or member ID"
+		return cluster.NoIdentity
 	case term > maxIndex:
 		return "the response has an impossible term"
 	}

@@ -37,6 +37,7 @@ type login struct {
 	link    *link // on which the token was issued
 	learner bool  // the member accepts no logins
 	tried   time.Time
+	checked time.Time // when CheckLogin was last due
 	err     error
 	flight  chan struct{} // closed when the running login ends; nil if none is running
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -16,6 +18,8 @@ import (
 // ErrWatchEnded is returned by Watch when the member ends the watch.
 var ErrWatchEnded = errors.New("the member ended the watch")
 
+var errNotAccepted = fmt.Errorf("the member did not accept the watch: %w", context.DeadlineExceeded)
+
 // Position is where a watch continues. The zero value is now.
 type Position struct {
 	Cluster  uint64 // ID of the cluster whose revisions are counted
@@ -27,9 +31,18 @@ type Position struct {
 // Watch misses no change. That one repeats changes if this one ended within a
 // revision. If the position belongs to another cluster, for example because this
 // one was restored from a backup, Watch ends, and the next one starts now.
+// handle is also called without changes, once, when the member has accepted the watch.
 func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle func([]*mvccpb.Event)) (next Position, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	unanswered := time.AfterFunc(c.opts.LinearizableTimeout, func() { cancel(errNotAccepted) })
+	defer unanswered.Stop()
+	defer func() {
+		if errors.Is(context.Cause(ctx), errNotAccepted) {
+			err = errNotAccepted
+		}
+	}()
+
 	// Without this, a member that loses its leader would just stay silent.
 	ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
 	token := c.login.current()
@@ -42,7 +55,7 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 	err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
 		Key: []byte(prefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix)), StartRevision: from.Revision, ProgressNotify: true, Fragment: true,
 	}}})
-	if err != nil {
+	if err != nil && !errors.Is(err, io.EOF) { // after EOF, Recv returns the reason
 		return next, err
 	}
 	for {
@@ -60,7 +73,10 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 		case next.Cluster != 0 && resp.Header.GetClusterId() != next.Cluster:
 			return Position{}, fmt.Errorf("%w: it belongs to another cluster now", ErrWatchEnded)
 		}
-		if len(resp.Events) > 0 {
+		if resp.Created {
+			unanswered.Stop()
+		}
+		if resp.Created || len(resp.Events) > 0 {
 			handle(resp.Events)
 		}
 		next = next.after(resp)

@@ -47,7 +47,9 @@ func TestWatchesResumeWhereDeliveryStopped(t *testing.T) {
 			for _, ev := range events {
 				delete(missing, fmt.Sprint(string(ev.Kv.Key), "@", ev.Kv.ModRevision))
 			}
-			cancel()
+			if len(events) > 0 {
+				cancel()
+			}
 		})
 		if ctx.Err() == nil {
 			t.Fatalf("the watch ended with %v", err)

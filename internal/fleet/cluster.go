@@ -38,6 +38,7 @@ type monitor struct {
 	recent   recent
 	problems problems
 	mark     storedMark
+	blind    blindLog
 
 	users sync.WaitGroup // callers that are using the monitor, and its background work
 
@@ -236,9 +237,11 @@ func (m *monitor) view(v cluster.Verdict) View {
 			view.Latency = append(view.Latency, Latency{Member: label, Op: l.Op, Latency: l.Latency})
 		}
 	}
+	view.BlindSpots = m.blindSpots(&view, cfg, watch)
 	view.Health = cluster.Assess(circumstances(&view, now))
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {
 		m.problems.end(view.Health.Reasons, v.Start)
+		m.blind.update(m.log, view.BlindSpots)
 	}
 	m.problems.date(view.Health.Reasons, now)
 	return view

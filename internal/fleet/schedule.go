@@ -65,7 +65,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 		o.Delay = turn
 		m.observer.Probe(ctx, &wg, o, m)
 	}
-	if w.Digest {
+	if cfg, _ := m.settings(); w.Digest && !cfg.NoMemberMetrics {
 		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
 	}
 	wg.Go(func() { m.resumeMark(ctx) })
@@ -121,6 +121,7 @@ func (m *monitor) point(ctx context.Context, interval time.Duration) {
 	m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
 	m.observer.RefreshCertificates()
 	m.observer.RefreshAdvertised()
+	m.observer.RecheckLogin()
 	latest, _ := m.store.Latest()
 	m.view(latest) // notices since when there are problems
 }

@@ -34,6 +34,9 @@ type View struct {
 	// BackupsPending: backups are configured, but their first check has not ended.
 	BackupsPending bool
 
+	// BlindSpots are the things that could not be checked, each with its cause.
+	BlindSpots []cluster.BlindSpot
+
 	// Endpoints are the addresses at which the members last answered, by member.
 	Endpoints    map[cluster.ID]string
 	Certificates []cluster.Certificate
@@ -87,7 +90,7 @@ type Advertised struct {
 // circumstances returns the facts by which the health of a cluster is judged.
 func circumstances(v *View, now time.Time) cluster.Circumstances {
 	c := cluster.Circumstances{
-		Verdict: v.Verdict, Mark: v.Mark, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks,
+		Verdict: v.Verdict, Mark: v.Mark, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks, BlindSpots: v.BlindSpots,
 		Certificates: v.Certificates, Compaction: v.compaction(), Limits: limitsOf(v.Thresholds), Now: now,
 	}
 	for id, u := range v.Usage {

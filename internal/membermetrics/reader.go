@@ -139,6 +139,18 @@ func (r *Reader) Members() []Metrics {
 	return slices.CompactFunc(out, func(a, b Metrics) bool { return a.Member != 0 && a.Member == b.Member })
 }
 
+// Tried reports whether there are targets, and a digest was requested from each.
+func (r *Reader) Tried() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.sources {
+		if s.latest.URL == "" {
+			return false
+		}
+	}
+	return len(r.sources) > 0
+}
+
 // hostOf returns the host of a canonical URL, without the port.
 func hostOf(canonical string) string { return canonical[:strings.LastIndexByte(canonical, ':')] }
 

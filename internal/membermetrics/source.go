@@ -108,8 +108,8 @@ func (r *Reader) open(ctx context.Context, s *source) (io.ReadCloser, error) {
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
-		_ = resp.Body.Close()
-		return nil, fmt.Errorf("GET %s: %s", u, resp.Status)
+		defer func() { _ = resp.Body.Close() }()
+		return nil, rejection(u, resp)
 	}
 	body := resp.Body
 	if resp.Header.Get("Content-Encoding") == "gzip" { // although we did not request it
@@ -196,22 +196,4 @@ func (s *shared) Read(p []byte) (int, error) {
 func (s *shared) Close() error {
 	defer s.cancel()
 	return s.body.Close()
-}
-
-// failureOf classifies why metrics could not be read.
-func failureOf(err error, after time.Duration) *cluster.Failure {
-	f := etcd.FailureOf(err, nil, after)
-	switch {
-	case errors.Is(err, errTooLong):
-		f.Reason = cluster.ReasonTooLarge
-	case errors.Is(err, errOtherMember):
-		f.Reason = cluster.ReasonWrongMember
-	case f.Reason == cluster.ReasonOther, f.Reason == cluster.ReasonDenied: // etcd does not restrict access to its metrics
-		f.Reason = etcd.ConnectionReason(err)
-	}
-	var u *url.Error
-	if f.Reason == cluster.ReasonOther && !errors.As(err, &u) {
-		f.Reason = cluster.ReasonInvalid
-	}
-	return f
 }

@@ -22,6 +22,8 @@ const maxHashTime = 10 * time.Second
 // ones were read.
 var ErrCompacted = errors.New("the revision was compacted in the meantime")
 
+var errOtherMember = errors.New("another member answers there")
+
 // Hashes returns the hash of each voting member's keyspace at one common
 // revision, the lowest current revision of any of them. It needs root if
 // authentication is on.
@@ -50,10 +52,13 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		hashes []cluster.Hash
 		errs   []error
 	)
+	failed := map[request]cluster.Failure{}
+	defer c.misses.replace(cluster.SubjectHash, failed)
 	for _, t := range c.leaderLast(v.Leader.Leader) {
 		if label[t.Member] == "" {
 			continue
 		}
+		began := time.Now()
 		h, slow, err := c.hash(ctx, t, revision)
 		switch {
 		case errors.Is(err, rpctypes.ErrCompacted):
@@ -63,8 +68,13 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 			hashes = append(hashes, h)
 			continue
 		case err == nil:
-			err = errors.New("another member answers there")
+			err = errOtherMember
 		}
+		f := t.Conn.Failure(err, began)
+		if errors.Is(err, errOtherMember) {
+			f.Reason = cluster.ReasonWrongMember
+		}
+		failed[request{cluster.SubjectHash, t.Member, t.URL}] = *f
 		errs = append(errs, fmt.Errorf("endpoint %s: %w", t.URL, err))
 		if slow {
 			break

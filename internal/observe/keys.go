@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
@@ -24,11 +25,23 @@ type KeyChange struct {
 // and misses only what etcd has compacted meanwhile.
 func (c *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
 	var next etcd.Position
+	watch := request{subject: cluster.SubjectWatch, where: prefix}
+	defer c.misses.note(watch, nil)
+	deliver := func(events []*mvccpb.Event) {
+		c.misses.note(watch, nil)
+		if len(events) > 0 {
+			handle(changesOf(events))
+		}
+	}
+
 	for turn := 0; ctx.Err() == nil; turn++ {
 		if members := c.targets(); len(members) > 0 {
 			var err error
 			e := members[turn%len(members)]
-			next, err = e.Watch(ctx, prefix, next, func(events []*mvccpb.Event) { handle(changesOf(events)) })
+			next, err = e.Watch(ctx, prefix, next, deliver)
+			if ctx.Err() == nil {
+				c.misses.note(watch, e.Failure(err, time.Now()))
+			}
 			c.opts.Logger.Debug("watch of keys ended", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
 		}
 		etcd.Sleep(ctx, watchPause)

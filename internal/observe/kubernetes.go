@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -26,9 +27,13 @@ func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
+
+	began, failed := time.Now(), map[request]cluster.Failure{}
+	defer c.misses.replace(cluster.SubjectKubernetes, failed)
 	for _, key := range kubernetes.FixedKeys {
 		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
 		if err != nil {
+			failed[request{subject: cluster.SubjectKubernetes, where: key}] = *e.Failure(err, began)
 			return cluster.Opt[bool]{}
 		}
 		if resp.GetCount() > 0 {

@@ -63,6 +63,7 @@ type Observer struct {
 	ctx        context.Context // ends with Close
 	cancel     context.CancelFunc
 	rounds     rounds
+	misses     misses
 	begun      atomic.Uint64    // rounds that were started
 	background background.Group // searches for members, and checks of advertised URLs
 	secure     atomic.Bool      // every configured endpoint is https

@@ -198,12 +198,24 @@ func (p *prober) probe(ctx context.Context, e *endpoint, f *flight, op string) {
 	switch took := time.Since(start); {
 	case err == nil, op == OpReadLinearizable && etcd.FailureOf(err, nil, 0).Reason == cluster.ReasonDenied:
 		p.sink.Sample(member, op, start, took)
+		p.noteWrite(op, nil)
 	case p.c.ctx.Err() != nil, ctx.Err() == context.Canceled: // it failed because we are stopping
 	default:
-		p.sink.Fail(member, op, e.Failure(err, start).Reason)
+		failure := e.Failure(err, start)
+		p.sink.Fail(member, op, failure.Reason)
+		if e.Connected() { // otherwise the member is reported as down
+			p.noteWrite(op, failure)
+		}
 		for range f.skipped.Load() {
 			p.sink.Fail(member, op, cluster.ReasonTimeout)
 		}
+	}
+}
+
+// noteWrite records the outcome of a write probe. Reads need no record, as each round makes one.
+func (p *prober) noteWrite(op string, f *cluster.Failure) {
+	if op == OpWrite {
+		p.c.misses.note(request{subject: cluster.SubjectWriteProbe, where: p.o.Key}, f)
 	}
 }
 

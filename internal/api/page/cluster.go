@@ -31,6 +31,7 @@ type clusterPage struct {
 	Likewise       string   // other members to which the summary applies
 	Runbook        string   // for the summary
 	Reasons        []reason // besides the summary
+	BlindSpots     []diagnose.Remark
 	Facts          []fact
 	Topology       topology
 	Members        []memberRow
@@ -100,6 +101,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
 		p.Likewise, p.Runbook, p.Reasons = reasons[0].Likewise, reasons[0].Runbook, reasons[1:]
 	}
+	p.BlindSpots = diagnose.Remarks(diagnose.BlindSpotsOf(view))
 	if v.Start.IsZero() {
 		return p
 	}
