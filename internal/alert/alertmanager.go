@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -65,6 +66,7 @@ func (m Matcher) Operator() string {
 type Alertmanager struct {
 	urls   []string
 	client *http.Client
+	log    *slog.Logger
 
 	alerts   answer[[]Active]
 	silences answer[[]Silence]
@@ -86,8 +88,11 @@ func NewAlertmanager(urls []string) *Alertmanager {
 	limit := askTimeout / time.Duration(len(urls)) // an instance that hangs leaves time for the next
 	client := webclient.New(http.DefaultTransport, limit, maxAnswer)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Alertmanager{urls: urls, client: client}
+	return &Alertmanager{urls: urls, client: client, log: slog.New(slog.DiscardHandler)}
 }
+
+// LogTo logs when requests begin to fail, and when they work again. Call it before the first one.
+func (a *Alertmanager) LogTo(log *slog.Logger) { a.log = log }
 
 // Close closes idle connections.
 func (a *Alertmanager) Close() {
@@ -139,11 +144,23 @@ func ask[From, To any](a *Alertmanager, last *answer[[]To], path string, of func
 			errs = append(errs, err)
 			continue
 		}
+		if list == nil {
+			errs = append(errs, fmt.Errorf("get %s: the response is null, not a list", base))
+			continue
+		}
+
+		if last.err != nil {
+			a.log.Info("alertmanager answers again", "path", path)
+		}
 		last.value, last.err, last.at = make([]To, len(list)), nil, time.Now()
 		for i := range list {
 			last.value[i] = of(list[i])
 		}
 		return last.value, nil
+	}
+
+	if last.err == nil {
+		a.log.Warn("request to alertmanager failed", "err", errors.Join(errs...))
 	}
 	last.value, last.err, last.at = nil, errors.Join(errs...), time.Now()
 	return nil, last.err

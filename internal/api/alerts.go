@@ -72,7 +72,7 @@ func (a *api) firing(ctx context.Context) (list []alertLine, sources []source, a
 			return list, []source{{Name: "alertmanager", OK: true}}, true
 		}
 		a.Logger.DebugContext(ctx, "alertmanager", "err", err)
-		sources = append(sources, source{Name: "alertmanager", Error: "no response; the reason is in the log at level debug"})
+		sources = append(sources, source{Name: "alertmanager", Error: "no usable response; the reason is in the log of etcd-monitor"})
 	}
 	hook := source{Name: "webhook", OK: a.Alerts.Heard()}
 	if !hook.OK {

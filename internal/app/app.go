@@ -154,6 +154,7 @@ func assemble(o Options, kept storage) (*App, error) {
 	a.am = alert.NewAlertmanager(o.Alertmanagers)
 	var source page.Alertmanager
 	if a.am != nil {
+		a.am.LogTo(o.Logger)
 		source = a.am
 	}
 	var changes *slog.Logger

@@ -120,14 +120,17 @@ func (a *App) refill(ctx context.Context) {
 		{store.ChangeKind, refilled, func(r []store.Record) { a.auditor.Kept().Refill(store.ValuesOf[store.Change](r)) }},
 		{store.BenchmarkKind, jobs.Kept, func(r []store.Record) { a.benchmarks.Refill(store.ValuesOf[jobs.Run](r)) }}, // they may be large
 	} {
-		for {
+		for level := slog.LevelWarn; ; level = slog.LevelDebug { // only the first failure is news
 			records, err := a.storage.history.Records(ctx, store.RecordFilter{Kind: r.kind, Before: a.began, Limit: r.most})
 			if err == nil {
 				slices.Reverse(records)
 				r.refill(records)
 				break
 			}
-			a.opts.Logger.Debug("cannot load earlier records yet", "kind", r.kind, "err", err)
+			if ctx.Err() != nil {
+				return
+			}
+			a.opts.Logger.Log(ctx, level, "cannot load earlier records yet", "kind", r.kind, "err", err)
 			if !etcd.Sleep(ctx, refillAgain) {
 				return
 			}

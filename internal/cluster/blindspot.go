@@ -25,6 +25,7 @@ type Subject string
 const (
 	SubjectEndpoints       Subject = "endpoints"
 	SubjectMembers         Subject = "members"
+	SubjectStatus          Subject = "status"
 	SubjectRead            Subject = "read"
 	SubjectLogin           Subject = "login"
 	SubjectMemberMetrics   Subject = "member_metrics"
@@ -37,7 +38,7 @@ const (
 
 // Subjects lists every Subject, in the order in which blind spots are reported.
 var Subjects = []Subject{
-	SubjectEndpoints, SubjectMembers, SubjectRead, SubjectLogin, SubjectMemberMetrics,
+	SubjectEndpoints, SubjectMembers, SubjectStatus, SubjectRead, SubjectLogin, SubjectMemberMetrics,
 	SubjectHash, SubjectPeerCertificate, SubjectWriteProbe, SubjectWatch, SubjectKubernetes,
 }
 
@@ -72,6 +73,10 @@ var subjectWording = map[Subject]wording{
 	SubjectMembers: {
 		"The members are not known, because the server does not return their list.",
 		"Check the log of the member, and the permissions of the user.", "",
+	},
+	SubjectStatus: {
+		"A member serves reads, but returns no status, so its alarms, its database and its version are not checked.",
+		"Check the log of the member, and the permissions of the user.", "alarms and databases",
 	},
 	SubjectRead: {
 		"A linearizable read fails in a way that is no evidence about the quorum.",
@@ -217,6 +222,9 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 			v.blind(SubjectMembers, v.LabelOf(a.Status.MemberID), a, *a.ListFailure)
 		}
 
+		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && !a.imitation() && !a.hurried() {
+			v.blind(SubjectStatus, v.memberAt(a.Endpoint), a, *f)
+		}
 		if answered && a.Read.Outcome == ReadFailed && !a.Read.Failure.Reason.lost() {
 			v.blind(SubjectRead, v.LabelOf(a.Status.MemberID), a, a.Read.Failure)
 		}
@@ -227,6 +235,16 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 
 func (v *Verdict) blind(s Subject, member string, a Answer, f Failure) {
 	v.BlindSpots = append(v.BlindSpots, s.Failed(member, a.Endpoint, f))
+}
+
+// memberAt returns the label of the member at an endpoint that failed, "" if it is not known.
+func (v *Verdict) memberAt(endpoint string) string {
+	for _, f := range v.Failed {
+		if f.Endpoint == endpoint {
+			return f.Member
+		}
+	}
+	return ""
 }
 
 // invented adds to a text the name in a member list that the server has made up. It is "kine" for

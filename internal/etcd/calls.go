@@ -6,6 +6,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -13,6 +15,18 @@ import (
 // HealthKey is read to confirm that there is a quorum; it need not exist. etcdctl
 // endpoint health reads the same key, so a role created for that works here too.
 const HealthKey = "health"
+
+// ErrNoIdentity is the error for a response that no member of etcd would send. An empty message
+// decodes as any response, with 0 in every field.
+var ErrNoIdentity = status.Error(codes.Internal, cluster.NoIdentity)
+
+// Identified returns the error of a call, or ErrNoIdentity if its response names no member.
+func Identified(response interface{ GetHeader() *pb.ResponseHeader }, err error) error {
+	if err == nil && response.GetHeader().GetMemberId() == 0 {
+		return ErrNoIdentity
+	}
+	return err
+}
 
 // retryPause is the wait before repeating a read that an election ended.
 const retryPause = 20 * time.Millisecond
@@ -121,6 +135,9 @@ func (c *Conn) MemberList(ctx context.Context, limit int) (cluster.MemberList, *
 	if err != nil {
 		return cluster.MemberList{}, c.explain(c.Failure(err, start))
 	}
+	if resp.GetHeader().GetMemberId() == 0 && len(resp.GetMembers()) == 0 {
+		return cluster.MemberList{}, c.Failure(ErrNoIdentity, start)
+	}
 	l := membersOf(resp, limit)
 	l.Endpoint = c.URL
 	return l, nil
@@ -133,7 +150,7 @@ func (c *Conn) HashKV(ctx context.Context, revision int64) (cluster.Hash, error)
 	return cluster.Hash{
 		Member: cluster.ID(resp.GetHeader().GetMemberId()), Hash: resp.GetHash(),
 		Revision: revision, CompactRevision: resp.GetCompactRevision(),
-	}, err
+	}, Identified(resp, err)
 }
 
 // explain adds to an authentication failure why our last login failed, or why there was none.

@@ -147,6 +147,9 @@ func (l *login) authenticate(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("log in as %s: %w", auth.Username, err)
 	}
+	if resp.GetToken() == "" && resp.GetHeader().GetMemberId() == 0 {
+		return "", fmt.Errorf("log in as %s: %w", auth.Username, ErrNoIdentity)
+	}
 	return resp.GetToken(), nil
 }
 

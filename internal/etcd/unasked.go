@@ -42,7 +42,7 @@ func (c *Conn) LoginCheckDue() bool {
 func (c *Conn) CheckLogin(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
-	_, err := c.KV.Range(ctx, &pb.RangeRequest{Key: []byte(HealthKey), CountOnly: true, Serializable: true})
+	err := Identified(c.KV.Range(ctx, &pb.RangeRequest{Key: []byte(HealthKey), CountOnly: true, Serializable: true}))
 	if err != nil {
 		return // A rejection is the usual answer, and rounds report a member that does not answer.
 	}

@@ -70,6 +70,8 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 		case resp.Canceled:
 			c.renewed(ctx, errors.New(resp.CancelReason), token)
 			return next, fmt.Errorf("%w: %s", ErrWatchEnded, resp.CancelReason)
+		case resp.Header.GetClusterId() == 0:
+			return next, ErrNoIdentity
 		case next.Cluster != 0 && resp.Header.GetClusterId() != next.Cluster:
 			return Position{}, fmt.Errorf("%w: it belongs to another cluster now", ErrWatchEnded)
 		}

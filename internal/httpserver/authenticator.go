@@ -21,9 +21,10 @@ import (
 // Authenticator identifies callers by bearer token or login session, if the web
 // configuration does not identify them. A nil Authenticator identifies no callers.
 type Authenticator struct {
-	log   *slog.Logger
-	now   func() time.Time
-	files unusable
+	outages *outages
+	log     *slog.Logger
+	now     func() time.Time
+	files   unusable
 
 	static        *staticTokens  // nil for none; the same for the next fields
 	signed        []*issuer      // the provider, and the operator's own keys
@@ -34,7 +35,7 @@ type Authenticator struct {
 // NewAuthenticator returns nil if nothing is configured. It does not connect to the
 // provider: etcd-monitor must start even if the provider is down.
 func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authenticator {
-	a := &Authenticator{log: log, now: time.Now}
+	a := &Authenticator{log: log, now: time.Now, outages: newOutages(log)}
 	now := func() time.Time { return a.now() }
 	claims := claimNames{user: c.UserClaim, groups: c.GroupsClaim}
 	if c.TokensFile != "" {
@@ -51,6 +52,7 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 			person := *bearer
 			person.audience = c.OIDC.ClientID
 			a.login = newLogin(c.OIDC, c.ExternalURL, prefix, provider, &person, now)
+			a.login.outages = a.outages
 		}
 	}
 	if c.JWT.PublicKeyFile != "" {
@@ -107,6 +109,7 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 	caller, err := a.bearer(r.Context(), token)
 	switch {
 	case errors.Is(err, errUnavailable):
+		a.outages.report(err)
 		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the token cannot be verified at the moment", RetryAfter: keysEvery}
 	case err != nil:
 		// The reason is only logged, so that it does not help anybody to guess tokens.

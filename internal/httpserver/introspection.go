@@ -102,7 +102,10 @@ func (i *introspection) question(ctx context.Context, token string) (introspecte
 	}
 	var claims map[string]any
 	if err := json.NewDecoder(resp.Body).Decode(&claims); err != nil {
-		return introspected{}, errors.New("introspection: the response is not a JSON object")
+		return introspected{}, fmt.Errorf("introspection: the response is not a JSON object: %w", err)
+	}
+	if _, ok := claims["active"]; !ok { // required by RFC 7662, section 2.2
+		return introspected{}, errors.New("introspection: the response does not say whether the token is active")
 	}
 	return i.judge(claims), nil
 }

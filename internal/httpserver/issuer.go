@@ -49,9 +49,13 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 	if err != nil {
 		return Caller{}, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
-	t, err := oidc.NewVerifier(i.name, keys, &oidc.Config{
+	signature := &keptError{KeySet: keys}
+	t, err := oidc.NewVerifier(i.name, signature, &oidc.Config{
 		ClientID: i.audience, SupportedSigningAlgs: i.algorithms, Now: func() time.Time { return i.now().Add(-i.leeway) },
 	}).Verify(ctx, token)
+	if errors.Is(signature.err, errUnavailable) {
+		return Caller{}, signature.err
+	}
 	if err != nil {
 		return Caller{}, err
 	}
@@ -158,7 +162,7 @@ func (p *provider) discovered(ctx context.Context) (*oidc.Provider, oidc.KeySet,
 	if err := found.Claims(&metadata); err != nil {
 		return nil, nil, err
 	}
-	p.found, p.keys = found, oidc.NewRemoteKeySet(oidc.ClientContext(context.Background(), p.client), metadata.Keys)
+	p.found, p.keys = found, &remoteKeys{KeySet: oidc.NewRemoteKeySet(oidc.ClientContext(context.Background(), p.client), metadata.Keys)}
 	return p.found, p.keys, nil
 }
 
@@ -189,7 +193,7 @@ func (s *seldom) RoundTrip(r *http.Request) (*http.Response, error) {
 	before, asked := s.last[address]
 	if since := now.Sub(before); asked && since >= 0 && since < keysEvery {
 		s.mu.Unlock()
-		return nil, fmt.Errorf("the last request was less than %s ago", keysEvery)
+		return nil, errTooSoon
 	}
 	s.last[address] = now
 	s.mu.Unlock()

@@ -38,6 +38,7 @@ var rawURL = base64.RawURLEncoding
 // Login is the login with an OpenID Connect provider. The browser stores only a session
 // ID, which scripts cannot read.
 type Login struct {
+	outages  *outages
 	settings config.OIDC
 	provider *provider
 	issuer   *issuer
@@ -230,6 +231,29 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// exchangeFailed returns the response for a code that the provider has not exchanged.
+func (l *Login) exchangeFailed(err error) *Error {
+	rejected, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return providerFailed(fmt.Errorf("exchange the code: %w", err))
+	}
+
+	// Its text may contain secrets from the request.
+	status := rejected.Response.StatusCode
+	cause := fmt.Errorf("exchange the code: status %d, %q", status, rejected.ErrorCode)
+	switch {
+	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests:
+		return providerFailed(cause)
+	case status != http.StatusBadRequest: // anybody can cause that one, with a wrong code
+		l.outages.report(cause)
+	}
+	return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login", Err: cause}
+}
+
+func providerFailed(cause error) *Error {
+	return &Error{Status: http.StatusServiceUnavailable, Message: "the login provider does not respond", Err: cause, RetryAfter: providerTimeout}
+}
+
 // exchange returns the user for a code of the provider.
 func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, error) {
 	c, err := l.oauth(ctx)
@@ -239,14 +263,13 @@ func (l *Login) exchange(ctx context.Context, code string, a attempt) (Caller, e
 	ctx = oidc.ClientContext(ctx, l.client)
 	token, err := c.Exchange(ctx, code, oauth2.VerifierOption(a.Verifier))
 	if err != nil {
-		if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-			// Its text may contain secrets from the request.
-			return Caller{}, &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login", Err: fmt.Errorf("exchange the code: status %d, %q", refused.Response.StatusCode, refused.ErrorCode)}
-		}
-		return Caller{}, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider does not respond", Err: errors.New("exchange the code: no response"), RetryAfter: providerTimeout}
+		return Caller{}, l.exchangeFailed(err)
 	}
 	raw, _ := token.Extra("id_token").(string)
 	caller, err := l.issuer.verify(ctx, raw, a.Nonce)
+	if errors.Is(err, errUnavailable) {
+		return Caller{}, providerFailed(err)
+	}
 	if errors.Is(err, errUnverified) {
 		return Caller{}, &Error{Status: http.StatusForbidden, Message: errUnverified.Error()}
 	}

@@ -32,7 +32,7 @@ func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 	defer c.misses.replace(cluster.SubjectKubernetes, failed)
 	for _, key := range kubernetes.FixedKeys {
 		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
-		if err != nil {
+		if err = etcd.Identified(resp, err); err != nil {
 			failed[request{subject: cluster.SubjectKubernetes, where: key}] = *e.Failure(err, began)
 			return cluster.Opt[bool]{}
 		}

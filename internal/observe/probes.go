@@ -226,8 +226,7 @@ func (e *endpoint) read(ctx context.Context, serializable bool) (time.Time, erro
 		if tries == 0 { // latency includes an election, but not a login
 			start = time.Now()
 		}
-		_, err := e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: serializable})
-		return err
+		return etcd.Identified(e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: serializable}))
 	}
 	err := e.Call(ctx, read)
 	for err != nil && etcd.LeaderChanged(err.Error()) {
@@ -259,10 +258,9 @@ func (w *writer) put(ctx context.Context, e *endpoint) (time.Time, error) {
 	}
 	err := e.Call(ctx, func(ctx context.Context) error {
 		start = time.Now()
-		_, err := e.KV.Put(ctx, &pb.PutRequest{
+		return etcd.Identified(e.KV.Put(ctx, &pb.PutRequest{
 			Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
-		})
-		return err
+		}))
 	})
 	return start, err
 }
@@ -274,7 +272,7 @@ func (w *writer) renew(ctx context.Context, e *endpoint) error {
 		return nil
 	}
 	resp, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(leaseTTL.Seconds())})
-	if err != nil {
+	if err = etcd.Identified(resp, err); err != nil { // without a lease, the key would stay forever
 		return err
 	}
 	w.lease.Store(resp.GetID())
@@ -291,9 +289,18 @@ func (w *writer) cleanUp() {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.c.ctx), w.c.opts.LocalTimeout)
 	defer cancel()
+	var last *cluster.Failure
 	for _, e := range w.c.targets() {
-		if _, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}); err == nil {
+		start := time.Now()
+		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
+		if err == nil {
 			return
 		}
+		last = e.Failure(err, start)
+	}
+
+	if last != nil {
+		w.c.opts.Logger.Warn("the key of the write probe stays until its lease expires",
+			"cluster", w.c.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
 	}
 }

@@ -38,6 +38,9 @@ type Script struct {
 	List   func(*pb.MemberListResponse)
 	// Bytes replaces the encoded response.
 	Bytes func(method string, answer []byte) []byte
+	// Fault is called with the kind of each request, such as "KV/Range serializable health", and
+	// returns how it fails, or nil.
+	Fault func(kind string) *Fault
 	// Learner makes the member a learner: it rejects what learners reject.
 	Learner bool
 	// Token is the token that calls need, and that Authenticate returns.
@@ -69,6 +72,8 @@ func newServer(c *Cluster, id uint64, name string) (*Server, error) {
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2("proto")}),
 		grpc.UnaryInterceptor(s.intercept),
+		grpc.StreamInterceptor(s.interceptStream),
+		grpc.UnknownServiceHandler(unknownService),
 	)
 	api := services{Server: s}
 	pb.RegisterKVServer(s.grpc, api)
@@ -76,6 +81,7 @@ func newServer(c *Cluster, id uint64, name string) (*Server, error) {
 	pb.RegisterClusterServer(s.grpc, api)
 	pb.RegisterAuthServer(s.grpc, api)
 	pb.RegisterLeaseServer(s.grpc, api)
+	pb.RegisterWatchServer(s.grpc, watches{Server: s})
 	s.web = webServer(s.either) // the port has added TLS
 	go func() { _ = s.grpc.Serve(port.rpc) }()
 	go func() { _ = s.web.Serve(port.web) }()
@@ -173,6 +179,10 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 		if tokens := md.Get("token"); len(tokens) != 1 || tokens[0] != script.Token {
 			return nil, status.Error(codes.Unauthenticated, "etcdserver: invalid auth token")
 		}
+	}
+	if f := script.fault(method, req); f != nil {
+		answer, err := f.Answer(ctx)
+		return raw(answer), err
 	}
 	resp, err := handle(ctx, req)
 	if err != nil || script.Bytes == nil {

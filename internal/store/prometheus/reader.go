@@ -45,11 +45,14 @@ const (
 	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
 )
 
+var errResultType = errors.New("the response has another type of result than the query")
+
 // Reader queries the figures for a store.Past. It is safe for concurrent use.
 type Reader struct {
-	client api.Client
-	log    *slog.Logger
-	strict atomic.Bool // the server rejects parameters that Prometheus does not have
+	client  api.Client
+	log     *slog.Logger
+	strict  atomic.Bool // the server rejects parameters that Prometheus does not have
+	failing atomic.Bool // the last query failed, and that was logged
 	// partial limits log lines about partial responses, because open pages cause one every few seconds.
 	partial rate.Sometimes
 }
@@ -148,6 +151,14 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 			past, err = r.read(ctx, s, coarse)
 		}
 	}
+
+	switch {
+	case errors.Is(ctx.Err(), context.Canceled): // the caller has left
+	case err == nil && r.failing.Swap(false):
+		r.log.Info("history is read from Prometheus again")
+	case err != nil && !r.failing.Swap(true):
+		r.log.Warn("cannot read the history from Prometheus", "cluster", s.Cluster, "err", err)
+	}
 	return past, err
 }
 
@@ -173,7 +184,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 		defer mu.Unlock()
 		matrix, ok := value.(model.Matrix)
 		if err != nil || !ok {
-			errs = append(errs, err)
+			errs = append(errs, cmp.Or(err, errResultType))
 			return
 		}
 		for _, series := range matrix {
@@ -244,7 +255,10 @@ func members(ctx context.Context, prometheus v1.API, s store.Span, past *store.P
 	}
 	ids := map[string]cluster.ID{}
 	past.Labels = map[cluster.ID]string{}
-	vector, _ := value.(model.Vector)
+	vector, ok := value.(model.Vector)
+	if !ok {
+		return nil, errResultType
+	}
 	for _, sample := range vector {
 		id, err := strconv.ParseUint(string(sample.Metric["member_id"]), 16, 64)
 		if err != nil || id == 0 {

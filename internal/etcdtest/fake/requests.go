@@ -1,0 +1,115 @@
+package fake
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+)
+
+// A Fault is a way in which one call fails.
+type Fault struct {
+	Name string
+	// Reason is what a client should conclude, as in cluster.Reason.
+	Reason string
+	// Answer returns the encoded response, or an error. It may block until ctx ends.
+	Answer func(ctx context.Context) ([]byte, error)
+}
+
+// Faults are the ways in which a call fails on a connection that works. For the others, see Wires.
+var Faults = []Fault{
+	{"silent", "timeout", func(ctx context.Context) ([]byte, error) { return nil, Silent(ctx, "") }},
+	{"unavailable", "unreachable", rejecting(codes.Unavailable, "the backend is gone")},
+	{"no leader", "no_leader", rejecting(codes.Unavailable, "etcdserver: no leader")},
+	{"denied", "denied", rejecting(codes.PermissionDenied, "etcdserver: permission denied")},
+	{"unauthenticated", "auth", rejecting(codes.Unauthenticated, "etcdserver: invalid auth token")},
+	{"overloaded", "overloaded", rejecting(codes.ResourceExhausted, "etcdserver: too many requests")},
+	{"unimplemented", "unimplemented", rejecting(codes.Unimplemented, "unknown method")},
+	{"garbage", "invalid", func(context.Context) ([]byte, error) { return []byte{0x0a, 0xff, 0xff}, nil }},
+	{"empty", "invalid", func(context.Context) ([]byte, error) { return []byte{}, nil }},
+}
+
+// Wires are the kinds of broken connections, by name.
+var Wires = map[string]Wire{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
+
+func rejecting(code codes.Code, text string) func(context.Context) ([]byte, error) {
+	return func(context.Context) ([]byte, error) { return nil, status.Error(code, text) }
+}
+
+// kindOf returns the method of a request. Reads serve different purposes, so their key and their
+// consistency are added.
+func kindOf(method string, request any) string {
+	r, ok := request.(*pb.RangeRequest)
+	switch {
+	case !ok:
+		return method
+	case r.GetSerializable():
+		return method + " serializable " + string(r.GetKey())
+	}
+	return method + " linearizable " + string(r.GetKey())
+}
+
+// fault returns the fault for a request, or nil if it is to be served.
+func (s Script) fault(method string, request any) *Fault {
+	if s.Fault == nil {
+		return nil
+	}
+	return s.Fault(kindOf(method, request))
+}
+
+// interceptStream applies Script.Fault to streams, and to services that a fake does not have.
+func (s *Server) interceptStream(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+	f := s.script().fault(info.FullMethod[strings.LastIndexByte(info.FullMethod, '.')+1:], nil)
+	if f == nil {
+		return handle(service, stream)
+	}
+
+	answer, err := f.Answer(stream.Context())
+	if err != nil {
+		return err
+	}
+	return stream.SendMsg(raw(answer))
+}
+
+func unknownService(any, grpc.ServerStream) error {
+	return status.Error(codes.Unimplemented, "unknown service")
+}
+
+// watches accepts watches, which never get an event.
+type watches struct {
+	pb.UnimplementedWatchServer
+	*Server
+}
+
+func (w watches) Watch(stream pb.Watch_WatchServer) error {
+	for {
+		if _, err := stream.Recv(); err != nil {
+			return err
+		}
+		if err := stream.Send(&pb.WatchResponse{Header: w.cluster.header(w.ID), Created: true}); err != nil {
+			return err
+		}
+	}
+}
+
+// Kine is a script for a server that answers as kine does: without any ID, and with a made-up
+// member list.
+var Kine = Script{
+	Status: func(r *pb.StatusResponse) {
+		r.Reset()
+		r.Header, r.DbSize, r.Version = &pb.ResponseHeader{}, 4096, "3.6.11"
+	},
+	Range: func(_ *pb.RangeRequest, r *pb.RangeResponse) { r.Header = &pb.ResponseHeader{Revision: 7} },
+	List: func(r *pb.MemberListResponse) {
+		r.Header, r.Members = &pb.ResponseHeader{}, []*pb.Member{{Name: "kine", ClientURLs: r.Members[0].ClientURLs}}
+	},
+}
+
+// PeersAt is a value for Script.List: the first member has this peer URL.
+func PeersAt(url string) func(*pb.MemberListResponse) {
+	return func(r *pb.MemberListResponse) { r.Members[0].PeerURLs = []string{url} }
+}

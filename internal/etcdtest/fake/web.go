@@ -1,0 +1,66 @@
+package fake
+
+import (
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// A WebFault is a way in which an HTTP request fails.
+type WebFault struct {
+	Name string
+	// Says is a regular expression for the error of a client that tells the truth.
+	Says string
+	// Body: the status is 200, so only a client that reads the body can notice the fault.
+	Body bool
+	// JSON: the body is valid JSON, but not what was asked for.
+	JSON  bool
+	Serve http.HandlerFunc
+}
+
+// WebFaults are the ways in which a request to any HTTP server fails.
+var WebFaults = []WebFault{
+	{Name: "silent", Says: "(?i)timeout|deadline", Serve: hold},
+	{Name: "stalled body", Says: "(?i)timeout|deadline", Body: true, Serve: func(w http.ResponseWriter, r *http.Request) {
+		begin(w)
+		hold(w, r)
+	}},
+	{Name: "cut body", Says: "EOF", Body: true, Serve: func(w http.ResponseWriter, _ *http.Request) { begin(w) }},
+	{Name: "closed", Says: "EOF|reset|closed", Serve: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }},
+	{Name: "not HTTP", Says: "malformed", Serve: func(w http.ResponseWriter, _ *http.Request) {
+		if c, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			_, _ = io.WriteString(c, "SSH-2.0-OpenSSH_9.2\r\n\r\n")
+			_ = c.Close()
+		}
+	}},
+	withStatus(http.StatusUnauthorized), withStatus(http.StatusForbidden), withStatus(http.StatusNotFound),
+	withStatus(http.StatusTooManyRequests), withStatus(http.StatusInternalServerError), withStatus(http.StatusServiceUnavailable),
+	withBody("empty", ""),
+	withBody("page", "<html>Please log in</html>"),
+	withBody("null", "null"),
+	withBody("other JSON", `{"status":"success","data":{"resultType":"scalar","result":[0,"1"]}}`),
+}
+
+// hold waits until the client gives up. The server notices that only after it has read the request.
+func hold(_ http.ResponseWriter, r *http.Request) {
+	_, _ = io.Copy(io.Discard, r.Body)
+	<-r.Context().Done()
+}
+
+// begin sends the start of a long body.
+func begin(w http.ResponseWriter) {
+	w.Header().Set("Content-Length", "1000")
+	_, _ = io.WriteString(w, "[")
+	_ = http.NewResponseController(w).Flush()
+}
+
+func withStatus(code int) WebFault {
+	text := strconv.Itoa(code)
+	return WebFault{Name: text, Says: `\b` + text + `\b`, Serve: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }}
+}
+
+func withBody(name, body string) WebFault {
+	isJSON := body == "null" || strings.HasPrefix(body, "{")
+	return WebFault{Name: name, Body: true, JSON: isJSON, Serve: func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }}
+}
