@@ -208,8 +208,9 @@ func sweepConnectionRows() []sweepRow {
 		faults: wireFaults(failingEndpoint),
 	}, {
 		kind: "(peer port)", sites: []string{"internal/etcd/certificates.go HandshakeContext"}, setUp: peer,
-		told:   sweepTexts{"metrics": `etcd_monitor_certificate_not_after_timestamp_seconds\{.*kind="peer"`},
-		faults: wireFaults(blindFor("peer_certificate")),
+		told: sweepTexts{"metrics": `etcd_monitor_certificate_not_after_timestamp_seconds\{.*kind="peer"`},
+		// A fake trickles only after the handshake.
+		faults: slices.DeleteFunc(wireFaults(blindFor("peer_certificate")), func(f sweepFault) bool { return f.name == "trickle" }),
 	}, {
 		kind: "(metrics port)", sites: []string{"internal/membermetrics/source.go DialContext"},
 		setUp: func(l *sweepLab) string {

@@ -86,9 +86,12 @@ func sweepOnce(t *testing.T, row sweepRow, f sweepFault) {
 			t.Errorf("the request was never made, only %q", l.recorded())
 		}
 	} else {
-		l.await(f.named)
+		shown := l.await(f.named)
 		for face, text := range row.told {
-			if found := regexp.MustCompile(text).FindString(l.face(face)); found != "" {
+			if shown[face] == "" {
+				shown[face] = l.face(face)
+			}
+			if found := regexp.MustCompile(text).FindString(shown[face]); found != "" {
 				t.Errorf("%s shows %q, although the request has failed", face, found)
 			}
 		}
@@ -96,7 +99,8 @@ func sweepOnce(t *testing.T, row sweepRow, f sweepFault) {
 
 	l.stop()
 	for _, kind := range l.recorded() {
-		if !slices.ContainsFunc(sweepRows(), func(r sweepRow) bool { return r.kind == kind }) {
+		hasRow := slices.ContainsFunc(sweepRows(), func(r sweepRow) bool { return r.kind == kind })
+		if !hasRow && !strings.Contains(kind, " /benchmark-test/") { // for benchmarks, see sweptElsewhere
 			t.Errorf("the request %q needs a row in sweepRows", kind)
 		}
 	}
@@ -165,7 +169,7 @@ func newSweepLab(t *testing.T, row sweepRow, f sweepFault) *sweepLab {
 }
 
 func sweepMetrics(id string) string {
-	return `etcd_server_id{server_id="` + id + `"} 1` + "\netcd_debugging_mvcc_watcher_total 7\n"
+	return "# TYPE etcd_server_id gauge\n" + `etcd_server_id{server_id="` + id + `"} 1` + "\netcd_debugging_mvcc_watcher_total 7\n"
 }
 
 // start runs the exporter. Timeouts are long unless the fault needs them, for busy machines.
@@ -297,33 +301,36 @@ func (l *sweepLab) request(path string, headers ...string) (string, http.Header)
 	return fmt.Sprintf("%d %s", resp.StatusCode, body), resp.Header
 }
 
-// await waits until each face shows its text. The answer comes first, as it may cause the request.
-func (l *sweepLab) await(texts sweepTexts) {
+// await waits until each face shows its text, and returns what they showed. The answer comes
+// first, as it may cause the request.
+func (l *sweepLab) await(texts sweepTexts) map[string]string {
 	l.t.Helper()
+	shown := map[string]string{}
 	faces := slices.Sorted(maps.Keys(texts))
 	deadline := time.Now().Add(time.Minute)
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for _, face := range faces {
 		want := regexp.MustCompile(texts[face])
-		for shown := l.face(face); !want.MatchString(shown); shown = l.face(face) {
+		for shown[face] = l.face(face); !want.MatchString(shown[face]); shown[face] = l.face(face) {
 			if time.Now().After(deadline) {
-				shown = regexp.MustCompile(`(?m)^(#|go_|process_|.*_bucket\{).*\n`).ReplaceAllString(shown, "")
-				l.t.Fatalf("%s does not show %s:\n%s", face, want, shown)
+				text := regexp.MustCompile(`(?m)^(#|go_|process_|.*_bucket\{).*\n`).ReplaceAllString(shown[face], "")
+				l.t.Fatalf("%s does not show %s:\n%s", face, want, text)
 			}
 			<-tick.C
 		}
 	}
+	return shown
 }
 
 // sweepBlind returns how every face shows a blind spot. The reason may be a regular expression.
 func sweepBlind(subject, reason string) sweepTexts {
 	reason = "(" + reason + ")"
 	return sweepTexts{
-		"log":      `msg="not checked" .*subject=` + subject + ` .*reason=` + reason + ` err="?\w`,
+		"log":      `msg="not checked" .*subject=` + subject + ` .*reason=` + reason + ` err="?[\w/]`,
 		"metrics":  `etcd_monitor_cluster_blind_spot\{cluster="default",subject="` + subject + `",member="[^"]*",reason="` + reason + `"\} 1`,
-		"api":      `"subject": ?"` + subject + `",[^}]*"reason": ?"` + reason + `",[^}]*"error": ?"\w`,
-		"page":     `(?s)>Not checked<.*: ` + reason + `: \w`,
-		"diagnose": `(?s)NOT CHECKED\n.*: ` + reason + `: \w`,
+		"api":      `"subject": ?"` + subject + `",[^}]*"reason": ?"` + reason + `",[^}]*"error": ?"[\w/]`,
+		"page":     `(?s)>Not checked<.*: ` + reason + `: [\w/]`,
+		"diagnose": `(?s)NOT CHECKED\n.*: ` + reason + `: [\w/]`,
 	}
 }

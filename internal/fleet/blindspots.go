@@ -37,28 +37,35 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, w Watch) []cluster.Bli
 // unreadMetrics returns the members that are not down, and whose own metrics cannot be read.
 func (m *monitor) unreadMetrics(v *cluster.Verdict, cfg config.Cluster, w Watch) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
-	tried := m.metrics.Members()
 	served := map[cluster.ID]bool{} // 0 stands for URLs whose member is not known
-	for _, t := range tried {
+	strays, complete := m.metrics.Strays()
+	for _, t := range m.metrics.Members() {
 		served[t.Member] = true
-		switch member := v.Member(t.Member); {
-		case t.Failure == nil:
-		case t.Member == 0 && v.Up:
-			spots = append(spots, cluster.SubjectMemberMetrics.Failed("", t.URL, *t.Failure))
-		case member != nil && !cluster.IsFalse(member.Up):
+		if member := v.Member(t.Member); t.Failure != nil && member != nil && !cluster.IsFalse(member.Up) {
 			spots = append(spots, cluster.SubjectMemberMetrics.Failed(member.Label, t.URL, *t.Failure))
 		}
 	}
-	if len(cfg.MetricsURLs) == 0 || served[0] || !m.metrics.Tried() {
+	if len(cfg.MetricsURLs) == 0 || !v.Up {
 		return spots
 	}
 
+	var unserved []cluster.BlindSpot
 	for i := range v.Members {
 		member := &v.Members[i]
 		elsewhere := w.Probe.ConfiguredOnly && !member.Configured // it has an exporter of its own
 		if !served[member.ID] && cluster.IsTrue(member.Up) && !elsewhere {
-			spots = append(spots, cluster.BlindSpot{Subject: cluster.SubjectMemberMetrics, Member: member.Label, Reason: cluster.ReasonNoURLForMember})
+			unserved = append(unserved, cluster.BlindSpot{Subject: cluster.SubjectMemberMetrics, Member: member.Label, Reason: cluster.ReasonNoURLForMember})
 		}
+	}
+
+	// A URL that has never worked is harmless as long as every member has another one.
+	if served[0] || len(unserved) > 0 {
+		for _, t := range strays {
+			spots = append(spots, cluster.SubjectMemberMetrics.Failed("", t.URL, *t.Failure))
+		}
+	}
+	if complete && !served[0] && len(strays) == 0 {
+		spots = append(spots, unserved...)
 	}
 	return spots
 }

@@ -139,16 +139,19 @@ func (r *Reader) Members() []Metrics {
 	return slices.CompactFunc(out, func(a, b Metrics) bool { return a.Member != 0 && a.Member == b.Member })
 }
 
-// Tried reports whether there are targets, and a digest was requested from each.
-func (r *Reader) Tried() bool {
+// Strays returns the targets that have never worked, so that their member is unknown. Unlike
+// Members, it leaves none out. complete is false until a digest was requested from each target.
+func (r *Reader) Strays() (strays []Metrics, complete bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	complete = len(r.sources) > 0
 	for _, s := range r.sources {
-		if s.latest.URL == "" {
-			return false
+		complete = complete && s.latest.URL != ""
+		if s.member == 0 && s.latest.Failure != nil {
+			strays = append(strays, s.latest)
 		}
 	}
-	return len(r.sources) > 0
+	return strays, complete
 }
 
 // hostOf returns the host of a canonical URL, without the port.
