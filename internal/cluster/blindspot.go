@@ -222,7 +222,7 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 			v.blind(SubjectMembers, v.LabelOf(a.Status.MemberID), a, *a.ListFailure)
 		}
 
-		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && !a.imitation() && !a.hurried() {
+		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && !a.hurried() {
 			v.blind(SubjectStatus, v.memberAt(a.Endpoint), a, *f)
 		}
 		if answered && a.Read.Outcome == ReadFailed && !a.Read.Failure.Reason.lost() {
