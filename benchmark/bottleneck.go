@@ -105,18 +105,18 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 
 func (m *MemberReport) compare(before, after cluster.Digest) {
 	wall := after.At.Sub(before.At).Seconds()
-	fsync := after.HistogramIncrease(before, "wal_fsync_duration_seconds")
+	fsync := after.HistogramIncrease(before, cluster.DigestWALFsync)
 	m.FsyncP99 = pointer(fsync.Quantile(0.99))
 	if fsync.Count > 0 && wall > 0 {
 		m.FsyncBusy = new(fsync.Sum / wall)
 	}
-	m.CommitP99 = pointer(after.HistogramIncrease(before, "backend_commit_duration_seconds").Quantile(0.99))
-	m.PeerP99 = pointer(after.HistogramIncrease(before, "peer_round_trip_duration_seconds").Quantile(0.99))
-	m.Committed = pointer(after.Increase(before, "proposals_committed"))
-	m.FailedProposal = pointer(after.Increase(before, "proposals_failed_total"))
-	m.SlowApplies = pointer(after.Increase(before, "slow_applies_total"))
-	m.CPULimit = pointer(after.Value("gomaxprocs"))
-	if cpu := after.Increase(before, "cpu_seconds_total"); cpu.OK && wall > 0 {
+	m.CommitP99 = pointer(after.HistogramIncrease(before, cluster.DigestBackendCommit).Quantile(0.99))
+	m.PeerP99 = pointer(after.HistogramIncrease(before, cluster.DigestPeerRoundTrip).Quantile(0.99))
+	m.Committed = pointer(after.Increase(before, cluster.DigestProposalsCommitted))
+	m.FailedProposal = pointer(after.Increase(before, cluster.DigestProposalsFailed))
+	m.SlowApplies = pointer(after.Increase(before, cluster.DigestSlowApplies))
+	m.CPULimit = pointer(after.Value(cluster.DigestGOMAXPROCS))
+	if cpu := after.Increase(before, cluster.DigestCPU); cpu.OK && wall > 0 {
 		m.CPUCores = new(cpu.V / wall)
 	}
 }

@@ -1,6 +1,9 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
 
 var (
 	raftIndex = gauge("etcd_monitor_member_raft_index",
@@ -41,7 +44,7 @@ func collectCompactRevisions(s *sink, view *fleet.View) {
 	known := map[string]bool{}
 	for i := range view.Digests {
 		for _, v := range view.Digests[i].Values {
-			if v.Name == "compact_revision" {
+			if v.Name == cluster.DigestCompactRevision {
 				known[view.Digests[i].Member] = true
 				s.add(compactRevision, v.Value, view.Digests[i].Member)
 			}

@@ -29,8 +29,8 @@ func CompactionOf(digests []Digest) Opt[Compaction] {
 	reported := false
 	perSecond := 0.0 // each request reaches one member, but all members compact
 	for _, d := range digests {
-		last, lastKnown := d.Value("last_compaction_timestamp_seconds").Get()
-		start, startKnown := d.Value("start_time_seconds").Get()
+		last, lastKnown := d.Value(DigestLastCompaction).Get()
+		start, startKnown := d.Value(DigestStartTime).Get()
 		if !lastKnown || !startKnown {
 			continue
 		}
@@ -46,7 +46,7 @@ func CompactionOf(digests []Digest) Opt[Compaction] {
 			c.Last = at
 		}
 		for _, v := range d.Values {
-			if v.Name == "grpc_requests_total" && slices.Equal(v.Labels, []string{"etcdserverpb.KV", "Compact", "OK"}) {
+			if v.Name == DigestGRPCRequests && slices.Equal(v.Labels, []string{"etcdserverpb.KV", "Compact", "OK"}) {
 				c.Requests += v.Value
 				perSecond += v.Value / (last - start)
 			}

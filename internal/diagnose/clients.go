@@ -40,7 +40,8 @@ func ClientsOf(v *fleet.View) []Clients {
 		d := v.Digests[at].Digest
 		all = append(all, Clients{
 			Member: m.Label, Versions: requests(usage, usage.Versions), Methods: requests(usage, usage.Methods),
-			Watchers: rounded(d.Value("watchers")), SlowWatchers: rounded(d.Value("slow_watchers")), PendingEvents: rounded(d.Value("pending_events")),
+			Watchers: rounded(d.Value(cluster.DigestWatchers)), SlowWatchers: rounded(d.Value(cluster.DigestSlowWatchers)),
+			PendingEvents: rounded(d.Value(cluster.DigestPendingEvents)),
 		})
 	}
 	slices.SortFunc(all, func(a, b Clients) int { return strings.Compare(a.Member, b.Member) })

@@ -179,8 +179,8 @@ func memberOf(v *fleet.View, m *cluster.Member) Member {
 		out.Lag = &m.Lag.V
 	}
 	disk := v.Disks[m.ID]
-	out.WALFsync = slow(v, m.Label, disk.WALFsync, "wal_fsync_duration_seconds")
-	out.Commit = slow(v, m.Label, disk.BackendCommit, "backend_commit_duration_seconds")
+	out.WALFsync = slow(v, m.Label, disk.WALFsync, cluster.DigestWALFsync)
+	out.Commit = slow(v, m.Label, disk.BackendCommit, cluster.DigestBackendCommit)
 	for _, l := range v.Latency {
 		if l.Member == m.Label && l.Op == "read_linearizable" && l.Count > 0 {
 			if median, ok := l.Quantiles[0.5]; ok {

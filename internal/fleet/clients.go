@@ -48,13 +48,13 @@ func (s sent) total() float64 {
 func tallies(d cluster.Digest, own sent) (methods, versions []tally) {
 	for _, v := range d.Values {
 		switch {
-		case v.Name == "client_requests_total" && len(v.Labels) == 1:
+		case v.Name == cluster.DigestClientRequests && len(v.Labels) == 1:
 			t := tally{name: v.Labels[0], all: v.Value}
 			if t.name == "unknown" { // we do not send a version
 				t.own = own.total()
 			}
 			versions = append(versions, t)
-		case v.Name == "grpc_requests_total" && len(v.Labels) == 3 && strings.HasPrefix(v.Labels[0], etcdServices) && !slices.Contains(streams, v.Labels[1]):
+		case v.Name == cluster.DigestGRPCRequests && len(v.Labels) == 3 && strings.HasPrefix(v.Labels[0], etcdServices) && !slices.Contains(streams, v.Labels[1]):
 			name := v.Labels[0][len(etcdServices):] + "/" + v.Labels[1]
 			last := len(methods) - 1
 			if last < 0 || methods[last].name != name {

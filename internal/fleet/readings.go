@@ -61,15 +61,15 @@ func readingOf(d cluster.Digest, own sent) reading {
 	r := reading{at: d.At, own: own.total()}
 	for _, h := range d.Histograms {
 		switch h.Name {
-		case "wal_fsync_duration_seconds":
+		case cluster.DigestWALFsync:
 			r.walFsync = h
-		case "backend_commit_duration_seconds":
+		case cluster.DigestBackendCommit:
 			r.backendCommit = h
 		}
 	}
-	r.cpu = d.Value("cpu_seconds_total")
-	r.received = d.Value("network_receive_bytes_total")
-	r.sent = d.Value("network_transmit_bytes_total")
+	r.cpu = d.Value(cluster.DigestCPU)
+	r.received = d.Value(cluster.DigestNetworkReceive)
+	r.sent = d.Value(cluster.DigestNetworkTransmit)
 	if d.Truncated { // the sum may be incomplete
 		return r
 	}
@@ -96,7 +96,7 @@ func (r *readings) record(id cluster.ID, digest cluster.Digest, own sent) {
 	if id == 0 || digest.At.IsZero() {
 		return
 	}
-	now, slow := readingOf(digest, own), digest.Value("slow_watchers")
+	now, slow := readingOf(digest, own), digest.Value(cluster.DigestSlowWatchers)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w := r.byMember[id]

@@ -114,10 +114,14 @@ func limitsOf(thresholds []config.Threshold) cluster.Limits {
 		limit[t.Name] = t.Value
 	}
 	return cluster.Limits{
-		QuotaWarning: min(limit["db_quota_ratio_warning"], 1-limit["min_free_quota_ratio"]), QuotaCritical: limit["db_quota_ratio_critical"],
-		DatabaseSize: limit["max_db_size_bytes"], AvailableVoters: int(limit["min_available_nodes"]),
-		WALFsyncWarning: limit["wal_fsync_p99_seconds_warning"], WALFsyncCritical: limit["wal_fsync_p99_seconds_critical"],
-		BackendCommit:      limit["backend_commit_p99_seconds"],
-		CertificateWarning: limit["certificate_warning_seconds"], CertificateCritical: limit["certificate_critical_seconds"],
+		QuotaWarning:        min(limit[config.ThresholdDBQuotaRatioWarning], 1-limit[config.ThresholdMinFreeQuotaRatio]),
+		QuotaCritical:       limit[config.ThresholdDBQuotaRatioCritical],
+		DatabaseSize:        limit[config.ThresholdMaxDBSize],
+		AvailableVoters:     int(limit[config.ThresholdMinAvailableNodes]),
+		WALFsyncWarning:     limit[config.ThresholdWALFsyncWarning],
+		WALFsyncCritical:    limit[config.ThresholdWALFsyncCritical],
+		BackendCommit:       limit[config.ThresholdBackendCommit],
+		CertificateWarning:  limit[config.ThresholdCertificateWarning],
+		CertificateCritical: limit[config.ThresholdCertificateCritical],
 	}
 }

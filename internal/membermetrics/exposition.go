@@ -234,7 +234,7 @@ func (p *parser) digest() cluster.Digest {
 	out := cluster.Digest{Truncated: p.truncated}
 	out.Values, out.Histograms = slices.Grow(out.Values, len(p.values)), slices.Grow(out.Histograms, len(p.histograms))
 	for _, v := range p.values {
-		if v.Name == "active_streams" || v.Name == "active_snapshots" || v.Name == "compact_revision" {
+		if v.Name == cluster.DigestActiveStreams || v.Name == cluster.DigestActiveSnapshots || v.Name == cluster.DigestCompactRevision {
 			v.Value = max(v.Value, 0) // etcd reports -1 before the first compaction
 		}
 		if !math.IsNaN(v.Value) {

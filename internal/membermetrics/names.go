@@ -1,5 +1,7 @@
 package membermetrics
 
+import "github.com/etcd-monitor/etcd-monitor/internal/cluster"
+
 // native describes how a metric of etcd is mapped to the digest.
 type native struct {
 	name string // our name, without the prefix
@@ -41,41 +43,41 @@ const (
 // have are missing from its digest.
 var natives = func() map[string][]native {
 	m := map[string][]native{
-		"etcd_server_proposals_committed_total":     {{name: "proposals_committed"}},
-		"etcd_server_proposals_applied_total":       {{name: "proposals_applied"}},
-		"etcd_server_proposals_pending":             {{name: "proposals_pending"}},
-		"etcd_server_proposals_failed_total":        {{name: "proposals_failed_total"}},
-		"etcd_server_slow_apply_total":              {{name: "slow_applies_total"}},
-		"etcd_server_slow_read_indexes_total":       {{name: "slow_reads_total"}},
-		"etcd_server_heartbeat_send_failures_total": {{name: "heartbeat_send_failures_total"}},
-		"process_cpu_seconds_total":                 {{name: "cpu_seconds_total"}},
-		"process_resident_memory_bytes":             {{name: "resident_memory_bytes"}},
-		"process_open_fds":                          {{name: "open_fds"}},
-		"process_max_fds":                           {{name: "max_fds"}},
-		"process_network_receive_bytes_total":       {{name: "network_receive_bytes_total"}},
-		"process_network_transmit_bytes_total":      {{name: "network_transmit_bytes_total"}},
-		"process_start_time_seconds":                {{name: "start_time_seconds"}},
-		"go_sched_gomaxprocs_threads":               {{name: "gomaxprocs"}},
-		"etcd_debugging_mvcc_watcher_total":         {{name: "watchers"}},
-		"etcd_debugging_mvcc_watch_stream_total":    {{name: "watch_streams"}},
-		"etcd_debugging_mvcc_slow_watcher_total":    {{name: "slow_watchers"}},
-		"etcd_debugging_mvcc_pending_events_total":  {{name: "pending_events"}},
-		"etcd_debugging_mvcc_keys_total":            {{name: "keys"}},
-		"etcd_debugging_mvcc_compact_revision":      {{name: "compact_revision"}},
-		"etcd_debugging_mvcc_db_compaction_last":    {{name: "last_compaction_timestamp_seconds"}},
-		"etcd_debugging_lease_granted_total":        {{name: "leases_granted_total"}},
-		"etcd_debugging_lease_revoked_total":        {{name: "leases_revoked_total"}},
-		"etcd_debugging_server_lease_expired_total": {{name: "leases_expired_total"}},
-		"etcd_disk_defrag_inflight":                 {{name: "defrag_inflight"}},
+		"etcd_server_proposals_committed_total":     {{name: cluster.DigestProposalsCommitted}},
+		"etcd_server_proposals_applied_total":       {{name: cluster.DigestProposalsApplied}},
+		"etcd_server_proposals_pending":             {{name: cluster.DigestProposalsPending}},
+		"etcd_server_proposals_failed_total":        {{name: cluster.DigestProposalsFailed}},
+		"etcd_server_slow_apply_total":              {{name: cluster.DigestSlowApplies}},
+		"etcd_server_slow_read_indexes_total":       {{name: cluster.DigestSlowReads}},
+		"etcd_server_heartbeat_send_failures_total": {{name: cluster.DigestHeartbeatSendFailures}},
+		"process_cpu_seconds_total":                 {{name: cluster.DigestCPU}},
+		"process_resident_memory_bytes":             {{name: cluster.DigestResidentMemory}},
+		"process_open_fds":                          {{name: cluster.DigestOpenFDs}},
+		"process_max_fds":                           {{name: cluster.DigestMaxFDs}},
+		"process_network_receive_bytes_total":       {{name: cluster.DigestNetworkReceive}},
+		"process_network_transmit_bytes_total":      {{name: cluster.DigestNetworkTransmit}},
+		"process_start_time_seconds":                {{name: cluster.DigestStartTime}},
+		"go_sched_gomaxprocs_threads":               {{name: cluster.DigestGOMAXPROCS}},
+		"etcd_debugging_mvcc_watcher_total":         {{name: cluster.DigestWatchers}},
+		"etcd_debugging_mvcc_watch_stream_total":    {{name: cluster.DigestWatchStreams}},
+		"etcd_debugging_mvcc_slow_watcher_total":    {{name: cluster.DigestSlowWatchers}},
+		"etcd_debugging_mvcc_pending_events_total":  {{name: cluster.DigestPendingEvents}},
+		"etcd_debugging_mvcc_keys_total":            {{name: cluster.DigestKeys}},
+		"etcd_debugging_mvcc_compact_revision":      {{name: cluster.DigestCompactRevision}},
+		"etcd_debugging_mvcc_db_compaction_last":    {{name: cluster.DigestLastCompaction}},
+		"etcd_debugging_lease_granted_total":        {{name: cluster.DigestLeasesGranted}},
+		"etcd_debugging_lease_revoked_total":        {{name: cluster.DigestLeasesRevoked}},
+		"etcd_debugging_server_lease_expired_total": {{name: cluster.DigestLeasesExpired}},
+		"etcd_disk_defrag_inflight":                 {{name: cluster.DigestDefragInflight}},
 
-		"etcd_server_client_requests_total": {{name: "client_requests_total", from: []string{"client_api_version"}, chosen: true}},
+		"etcd_server_client_requests_total": {{name: cluster.DigestClientRequests, from: []string{"client_api_version"}, chosen: true}},
 
 		// A stream is active from its start until it is handled.
-		"grpc_server_started_total": {{name: "active_streams", only: bidirectional}, {name: "active_snapshots", only: snapshots}},
+		"grpc_server_started_total": {{name: cluster.DigestActiveStreams, only: bidirectional}, {name: cluster.DigestActiveSnapshots, only: snapshots}},
 		"grpc_server_handled_total": {
-			{name: "grpc_requests_total", from: []string{"grpc_service", "grpc_method", "grpc_code"}},
-			{name: "active_streams", only: bidirectional, sign: -1},
-			{name: "active_snapshots", only: snapshots, sign: -1},
+			{name: cluster.DigestGRPCRequests, from: []string{"grpc_service", "grpc_method", "grpc_code"}},
+			{name: cluster.DigestActiveStreams, only: bidirectional, sign: -1},
+			{name: cluster.DigestActiveSnapshots, only: snapshots, sign: -1},
 		},
 	}
 	histogram := func(full, name string, from ...string) {
@@ -83,10 +85,10 @@ var natives = func() map[string][]native {
 		m[full+"_sum"] = []native{{name: name, part: sum, from: from}}
 		m[full+"_count"] = []native{{name: name, part: count, from: from}}
 	}
-	histogram("etcd_disk_wal_fsync_duration_seconds", "wal_fsync_duration_seconds")
-	histogram("etcd_disk_backend_commit_duration_seconds", "backend_commit_duration_seconds")
-	histogram("etcd_disk_backend_defrag_duration_seconds", "defrag_duration_seconds")
-	histogram("etcd_server_apply_duration_seconds", "apply_duration_seconds") // all requests together, since 3.5
-	histogram("etcd_network_peer_round_trip_time_seconds", "peer_round_trip_duration_seconds", "To")
+	histogram("etcd_disk_wal_fsync_duration_seconds", cluster.DigestWALFsync)
+	histogram("etcd_disk_backend_commit_duration_seconds", cluster.DigestBackendCommit)
+	histogram("etcd_disk_backend_defrag_duration_seconds", cluster.DigestDefrag)
+	histogram("etcd_server_apply_duration_seconds", cluster.DigestApply) // all requests together, since 3.5
+	histogram("etcd_network_peer_round_trip_time_seconds", cluster.DigestPeerRoundTrip, "To")
 	return m
 }()

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // maxLag is by how many raft entries a member may be behind. With more that are not applied,
@@ -39,7 +40,7 @@ var inspections = map[string]func(*answer) (metav1.ConditionStatus, string){
 	v1alpha1.InspectRequest: func(a *answer) (metav1.ConditionStatus, string) {
 		for _, t := range a.Thresholds {
 			switch {
-			case t.Name != "max_error_ratio":
+			case t.Name != config.ThresholdMaxErrorRatio:
 			case a.Errors == nil:
 				return metav1.ConditionUnknown, "The metrics of the members do not say yet how many requests fail."
 			case *a.Errors > t.Value:

@@ -79,7 +79,7 @@ func (f *Facts) Revision() int64 {
 func (f *Facts) compacted() int64 {
 	var last float64
 	for _, d := range f.Digests {
-		last = max(last, d.Value("compact_revision").V)
+		last = max(last, d.Value(cluster.DigestCompactRevision).V)
 	}
 	return int64(last)
 }
@@ -98,7 +98,7 @@ func (f *Facts) behind(accepted bool) error {
 		return nil
 	}
 	for _, m := range f.well() {
-		slow := f.Digests[m.ID].Value("slow_watchers")
+		slow := f.Digests[m.ID].Value(cluster.DigestSlowWatchers)
 		if !slow.OK {
 			return fmt.Errorf("the metrics of %s cannot be read, so it is unknown whether its watchers are behind", m.Label)
 		}

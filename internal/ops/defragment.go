@@ -138,7 +138,7 @@ func gainOf(m *cluster.Member) int64 {
 // defragmentation, and returns what the estimate is based on.
 func (f *Facts) standstill(m *cluster.Member) (seconds float64, basis string) {
 	bySize := math.Max(float64(m.Status.DBInUse.V)/defragmentRate, 0.1)
-	earlier := f.Digests[m.ID].HistogramIncrease(cluster.Digest{}, "defrag_duration_seconds")
+	earlier := f.Digests[m.ID].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
 	// If the mean is far shorter, there was less data then.
 	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
 		return mean, "the mean of " + cluster.Count(int(earlier.Count), "earlier run")

@@ -135,7 +135,7 @@ func (f *Facts) failures() string {
 // own metrics, or "".
 func (f *Facts) busy() string {
 	for id, d := range f.Digests {
-		if d.Value("defrag_inflight").V > 0 {
+		if d.Value(cluster.DigestDefragInflight).V > 0 {
 			return f.LabelOf(id)
 		}
 	}

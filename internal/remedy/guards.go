@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
@@ -53,7 +54,7 @@ func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
 // backingUp returns from which member a backup is being taken, or "".
 func backingUp(f *ops.Facts) string {
 	for _, m := range f.Members {
-		if f.Digests[m.ID].Value("active_snapshots").V > 0 {
+		if f.Digests[m.ID].Value(cluster.DigestActiveSnapshots).V > 0 {
 			return "a backup is being taken from " + m.Label
 		}
 	}
@@ -102,7 +103,7 @@ func unproven(c *Case) string {
 		return "the backups cannot be read, and this cannot be undone"
 	}
 	for _, limit := range c.View.Thresholds {
-		if oldest := time.Duration(limit.Value * float64(time.Second)); limit.Name == "snapshot_max_age_seconds" && c.Now.Sub(b.Proven) > oldest {
+		if oldest := time.Duration(limit.Value * float64(time.Second)); limit.Name == config.ThresholdSnapshotMaxAge && c.Now.Sub(b.Proven) > oldest {
 			return fmt.Sprintf("no backup of the last %s has passed a test restore, and this cannot be undone", oldest)
 		}
 	}

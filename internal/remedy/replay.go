@@ -85,7 +85,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 		}
 		v.Members = append(v.Members, member)
 		v.List = append(v.List, cluster.ListedMember{ID: m.ID, Name: member.Label, IsLearner: member.Learner})
-		quiet := cluster.Digest{At: p.At, Values: []cluster.DigestValue{{Name: "slow_watchers"}}}
+		quiet := cluster.Digest{At: p.At, Values: []cluster.DigestValue{{Name: cluster.DigestSlowWatchers}}}
 		view.Digests = append(view.Digests, fleet.Digest{Member: member.Label, Digest: quiet})
 	}
 	for label, full := range r.full {

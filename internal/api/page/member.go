@@ -91,7 +91,7 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 			g.add("Downgrade", "allowed", "the cluster is prepared for a downgrade")
 		}
 	}
-	if start := d.Value("start_time_seconds"); start.OK {
+	if start := d.Value(cluster.DigestStartTime); start.OK {
 		at := time.Unix(int64(start.V), 0)
 		g.add("Running for", lasting(now.Sub(at)), "since "+clock(at, now))
 	}
@@ -144,10 +144,10 @@ func raftGroup(m *cluster.Member, d cluster.Digest) group {
 		g.add("Applied index", number(m.Status.Applied), "")
 		g.add("Raft lag", number(m.Lag), "entries")
 	}
-	g.value(d, "Proposals pending", "proposals_pending", "")
-	g.value(d, "Proposals failed", "proposals_failed_total", "since it started")
-	g.value(d, "Slow applies", "slow_applies_total", "since it started")
-	g.value(d, "Heartbeats sent late", "heartbeat_send_failures_total", "since it started")
+	g.value(d, "Proposals pending", cluster.DigestProposalsPending, "")
+	g.value(d, "Proposals failed", cluster.DigestProposalsFailed, "since it started")
+	g.value(d, "Slow applies", cluster.DigestSlowApplies, "since it started")
+	g.value(d, "Heartbeats sent late", cluster.DigestHeartbeatSendFailures, "since it started")
 	return g
 }
 
@@ -164,7 +164,7 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 		g.add("WAL fsync", tookSeconds(disk.WALFsync), "p99 over the last minutes")
 		g.add("Backend commit", tookSeconds(disk.BackendCommit), "p99 over the last minutes")
 	}
-	if v := d.Value("defrag_inflight"); v.V > 0 {
+	if v := d.Value(cluster.DigestDefragInflight); v.V > 0 {
 		g.add("Defragmentation", "running", "blocks the member until it is done")
 	}
 	return g
@@ -172,13 +172,13 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 
 func processGroup(d cluster.Digest) group {
 	g := group{Name: "Process"}
-	if v := d.Value("resident_memory_bytes"); v.OK {
+	if v := d.Value(cluster.DigestResidentMemory); v.OK {
 		g.add("Memory", cluster.Bytes(v.V), "resident")
 	}
-	if v := d.Value("cpu_seconds_total"); v.OK {
+	if v := d.Value(cluster.DigestCPU); v.OK {
 		g.add("CPU time", lasting(time.Duration(v.V*float64(time.Second))), "since it started")
 	}
-	if open, most := d.Value("open_fds"), d.Value("max_fds"); open.OK && most.OK {
+	if open, most := d.Value(cluster.DigestOpenFDs), d.Value(cluster.DigestMaxFDs); open.OK && most.OK {
 		g.add("File descriptors", count(open.V), "of "+count(most.V))
 	}
 	return g
@@ -189,12 +189,12 @@ func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
 	for _, v := range versions {
 		g.add("Client version "+v.Name, diagnose.Frequency(v.PerSecond)+"/s", "requests")
 	}
-	g.value(d, "Watchers", "watchers", "")
-	g.value(d, "Watch streams", "watch_streams", "")
-	g.value(d, "Slow watchers", "slow_watchers", "")
-	g.value(d, "Pending events", "pending_events", "")
-	g.value(d, "Keys", "keys", "")
-	if granted, revoked, expired := d.Value("leases_granted_total"), d.Value("leases_revoked_total"), d.Value("leases_expired_total"); granted.OK {
+	g.value(d, "Watchers", cluster.DigestWatchers, "")
+	g.value(d, "Watch streams", cluster.DigestWatchStreams, "")
+	g.value(d, "Slow watchers", cluster.DigestSlowWatchers, "")
+	g.value(d, "Pending events", cluster.DigestPendingEvents, "")
+	g.value(d, "Keys", cluster.DigestKeys, "")
+	if granted, revoked, expired := d.Value(cluster.DigestLeasesGranted), d.Value(cluster.DigestLeasesRevoked), d.Value(cluster.DigestLeasesExpired); granted.OK {
 		g.add("Leases granted", count(granted.V), count(revoked.V)+" revoked, "+count(expired.V)+" expired")
 	}
 	return g
@@ -232,7 +232,7 @@ func callsOf(d cluster.Digest, recent []fleet.Rate) []call {
 	type sum struct{ all, failed float64 }
 	sums := map[string]*sum{}
 	for _, v := range d.Values {
-		if v.Name != "grpc_requests_total" || len(v.Labels) != 3 {
+		if v.Name != cluster.DigestGRPCRequests || len(v.Labels) != 3 {
 			continue
 		}
 		method := v.Labels[0][strings.LastIndexByte(v.Labels[0], '.')+1:] + "/" + v.Labels[1]

@@ -160,7 +160,7 @@ func roundTrips(view *fleet.View) map[pair]string {
 	for i := range view.Digests {
 		d := &view.Digests[i]
 		for _, h := range d.Histograms {
-			if h.Name == "peer_round_trip_duration_seconds" && len(h.Labels) == 1 && h.Count > 0 {
+			if h.Name == cluster.DigestPeerRoundTrip && len(h.Labels) == 1 && h.Count > 0 {
 				trips[pair{ids[d.Member], ids[h.Labels[0]]}] = tookSeconds(cluster.Known(h.Sum / float64(h.Count)))
 			}
 		}

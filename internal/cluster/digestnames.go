@@ -1,0 +1,44 @@
+package cluster
+
+// The names of the values in a Digest. Package membermetrics maps etcd's metrics to them.
+const (
+	DigestProposalsCommitted    = "proposals_committed"
+	DigestProposalsApplied      = "proposals_applied"
+	DigestProposalsPending      = "proposals_pending"
+	DigestProposalsFailed       = "proposals_failed_total"
+	DigestSlowApplies           = "slow_applies_total"
+	DigestSlowReads             = "slow_reads_total"
+	DigestHeartbeatSendFailures = "heartbeat_send_failures_total"
+	DigestCPU                   = "cpu_seconds_total"
+	DigestResidentMemory        = "resident_memory_bytes"
+	DigestOpenFDs               = "open_fds"
+	DigestMaxFDs                = "max_fds"
+	DigestNetworkReceive        = "network_receive_bytes_total"
+	DigestNetworkTransmit       = "network_transmit_bytes_total"
+	DigestStartTime             = "start_time_seconds"
+	DigestGOMAXPROCS            = "gomaxprocs"
+	DigestWatchers              = "watchers"
+	DigestWatchStreams          = "watch_streams"
+	DigestSlowWatchers          = "slow_watchers"
+	DigestPendingEvents         = "pending_events"
+	DigestKeys                  = "keys"
+	DigestCompactRevision       = "compact_revision"
+	DigestLastCompaction        = "last_compaction_timestamp_seconds"
+	DigestLeasesGranted         = "leases_granted_total"
+	DigestLeasesRevoked         = "leases_revoked_total"
+	DigestLeasesExpired         = "leases_expired_total"
+	DigestDefragInflight        = "defrag_inflight"
+	DigestClientRequests        = "client_requests_total"
+	DigestActiveStreams         = "active_streams"
+	DigestActiveSnapshots       = "active_snapshots"
+	DigestGRPCRequests          = "grpc_requests_total"
+)
+
+// The names of the histograms in a Digest.
+const (
+	DigestWALFsync      = "wal_fsync_duration_seconds"
+	DigestBackendCommit = "backend_commit_duration_seconds"
+	DigestDefrag        = "defrag_duration_seconds"
+	DigestApply         = "apply_duration_seconds"
+	DigestPeerRoundTrip = "peer_round_trip_duration_seconds"
+)
