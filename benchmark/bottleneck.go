@@ -89,9 +89,7 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 	reports := []MemberReport{}
 	for _, m := range v.Members {
 		r := MemberReport{Member: m.Label, Leader: m.ID == v.Leader.Leader}
-		if m.Status != nil && m.Status.DBSize.OK {
-			r.DBSizeBytes = &m.Status.DBSize.V
-		}
+		r.DBSizeBytes = m.DBSize().Ptr()
 		a, okBefore := before[m.ID]
 		b, okAfter := after[m.ID]
 		if okBefore && okAfter {
@@ -116,15 +114,12 @@ func (m *MemberReport) compare(before, after cluster.Digest) {
 	m.FailedProposal = pointer(after.Increase(before, cluster.DigestProposalsFailed))
 	m.SlowApplies = pointer(after.Increase(before, cluster.DigestSlowApplies))
 	m.CPULimit = pointer(after.Value(cluster.DigestGOMAXPROCS))
-	if cpu := after.Increase(before, cluster.DigestCPU); cpu.OK && wall > 0 {
-		m.CPUCores = new(cpu.V / wall)
+	if cpu, known := after.Increase(before, cluster.DigestCPU).Get(); known && wall > 0 {
+		m.CPUCores = new(cpu / wall)
 	}
 }
 
 // pointer returns nil for an unknown value, which becomes null in JSON.
 func pointer(v cluster.Opt[float64]) *float64 {
-	if !v.OK {
-		return nil
-	}
-	return &v.V
+	return v.Ptr()
 }

@@ -60,7 +60,7 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 	switch {
 	case len(dead) > 0:
 		return errors.New(strings.Join(dead, "\n"))
-	case v.HasQuorum.OK && !v.HasQuorum.V:
+	case cluster.IsFalse(v.HasQuorum):
 		return errors.New("the cluster has no quorum")
 	case !v.HasQuorum.OK:
 		return fmt.Errorf("it is unknown whether the cluster has a quorum: %s", v.QuorumUnknown)
@@ -100,10 +100,11 @@ func (f Fuse) blown(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 
 	for _, m := range v.Members {
 		quota := quotas[m.ID].Bytes
-		if f.QuotaShare <= 0 || quota <= 0 || m.Status == nil || !m.Status.DBSize.OK {
+		size, known := m.DBSize().Get()
+		if f.QuotaShare <= 0 || quota <= 0 || !known {
 			continue
 		}
-		if share := float64(m.Status.DBSize.V) / quota; share > f.QuotaShare {
+		if share := float64(size) / quota; share > f.QuotaShare {
 			return fmt.Errorf("the database of member %s has used %.0f %% of its quota; the limit is %.0f %%",
 				m.Label, 100*share, 100*f.QuotaShare)
 		}

@@ -132,14 +132,16 @@ func (r *room) update(l look, v cluster.Verdict, quotas map[cluster.ID]cluster.Q
 		if m.Status == nil {
 			continue
 		}
-		l.index = max(l.index, m.Status.RaftIndex.V)
+		l.index = max(l.index, m.Status.RaftIndex.Or(l.index))
 		quota, known := quotas[m.ID]
-		if !known || !m.Status.DBSize.OK {
+		size, sized := m.Status.DBSize.Get()
+		if !known || !sized {
 			continue
 		}
+		applied := m.Status.Applied.Or(0) // If it is unknown, none of our writes count as included.
 		r.databases[m.ID] = database{
-			label: m.Label, at: l.at, size: float64(m.Status.DBSize.V), quota: quota.Bytes,
-			included: max(r.databases[m.ID].included, r.included(l.at, m.Status.Applied.V)),
+			label: m.Label, at: l.at, size: float64(size), quota: quota.Bytes,
+			included: max(r.databases[m.ID].included, r.included(l.at, applied)),
 		}
 	}
 	if l.index > 0 {

@@ -40,9 +40,9 @@ func (s SLO) judge(r Report, others SLO) []SLOResult {
 		switch {
 		case k.Aside:
 		case k.Read:
-			reads = cluster.Known(reads.V + k.Throughput)
+			reads = cluster.Known(reads.Or(0) + k.Throughput)
 		default:
-			writes = cluster.Known(writes.V + k.Throughput)
+			writes = cluster.Known(writes.Or(0) + k.Throughput)
 		}
 	}
 	var out []SLOResult

@@ -40,8 +40,8 @@ func collectDatabase(s *sink, view *fleet.View) {
 		}
 		s.add(dbGrowth, growth.Size, m.Label)
 		s.add(dbInUseGrowth, growth.InUse, m.Label)
-		if known && m.Status.DBSize.OK {
-			s.add(dbToQuota, cluster.SecondsToQuota(m.Status.DBSize.V, quota.Bytes, growth), m.Label)
+		if size, sized := m.Status.DBSize.Get(); known && sized {
+			s.add(dbToQuota, cluster.SecondsToQuota(size, quota.Bytes, growth), m.Label)
 		}
 	}
 }

@@ -22,8 +22,8 @@ func collectLeader(s *sink, view *fleet.View) {
 	flag(s, hasLeader, v.HasLeader)
 	number(s, leaderClaims, v.LeaderClaims)
 	s.add(leaderChanges, float64(view.Track.LeaderChanges))
-	if since := view.Track.LeaderSince; since.OK {
-		s.add(leaderSince, unix(since.V))
+	if since, known := view.Track.LeaderSince.Get(); known {
+		s.add(leaderSince, unix(since))
 	}
 	number(s, clusterTerm, v.Term)
 }

@@ -88,15 +88,15 @@ func (s *sink) summary(f *family, count int, sum float64, quantiles map[float64]
 
 // number adds a value that may be unknown.
 func number[T int | int64 | uint64 | float64](s *sink, f *family, v cluster.Opt[T], labels ...string) {
-	if v.OK {
-		s.add(f, float64(v.V), labels...)
+	if value, known := v.Get(); known {
+		s.add(f, float64(value), labels...)
 	}
 }
 
 // flag adds a boolean value that may be unknown.
 func flag(s *sink, f *family, v cluster.Opt[bool], labels ...string) {
-	if v.OK {
-		s.add(f, bit(v.V), labels...)
+	if value, known := v.Get(); known {
+		s.add(f, bit(value), labels...)
 	}
 }
 

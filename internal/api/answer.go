@@ -176,9 +176,8 @@ func (g *gaps) add(field, reason string) { *g = append(*g, gap{field, reason}) }
 func known[T any](g *gaps, field string, o cluster.Opt[T], reason string) *T {
 	if !o.OK {
 		g.add(field, reason)
-		return nil
 	}
-	return &o.V
+	return o.Ptr()
 }
 
 // first returns the first element of a list, if it has one.
@@ -199,7 +198,7 @@ func find[T any](list []T, match func(T) bool) (found T, ok bool) {
 
 // finite is like known, for numbers that may be infinite, which JSON cannot express.
 func finite(g *gaps, field string, o cluster.Opt[float64], reason string) *float64 {
-	if o.OK && (math.IsInf(o.V, 0) || math.IsNaN(o.V)) {
+	if v, ok := o.Get(); ok && (math.IsInf(v, 0) || math.IsNaN(v)) {
 		g.add(field, "there is no limit")
 		return nil
 	}

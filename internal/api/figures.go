@@ -49,11 +49,12 @@ const (
 var figures = []figure{
 	{"request_rate", add, tooEarly, func(s *subject) cluster.Opt[float64] { return s.usage.Requests }},
 	{"error_rate", math.Max, tooEarly, func(s *subject) cluster.Opt[float64] {
-		u := s.usage
-		if !u.Requests.OK || !u.Failures.OK || u.Requests.V == 0 {
-			return cluster.Opt[float64]{V: 0, OK: u.Requests.OK && u.Failures.OK}
+		requests, requestsKnown := s.usage.Requests.Get()
+		failures, failuresKnown := s.usage.Failures.Get()
+		if !requestsKnown || !failuresKnown || requests == 0 {
+			return cluster.Opt[float64]{V: 0, OK: requestsKnown && failuresKnown}
 		}
-		return cluster.Known(u.Failures.V / u.Requests.V)
+		return cluster.Known(failures / requests)
 	}},
 	{"read_latency_p50", math.Max, tooFew, latency(observe.OpReadLinearizable, 0.5)},
 	{"read_latency_p95", math.Max, tooFew, latency(observe.OpReadLinearizable, 0.95)},
@@ -70,8 +71,11 @@ var figures = []figure{
 	}},
 	{"disk_usage", math.Max, noStatus, func(s *subject) cluster.Opt[float64] { return asFloat(s.status.DBSize) }},
 	{"disk_available_percent", math.Min, noQuota, func(s *subject) cluster.Opt[float64] {
-		size := s.status.DBSize
-		return cluster.Opt[float64]{V: 100 * max(1-float64(size.V)/s.quota.V, 0), OK: size.OK && s.quota.V > 0}
+		quota, known := s.quota.Get()
+		if !known || quota <= 0 {
+			return cluster.Opt[float64]{}
+		}
+		return cluster.Map(s.status.DBSize, func(size int64) float64 { return 100 * max(1-float64(size)/quota, 0) })
 	}},
 	{"proposal_committed", math.Max, ownMetrics, reported(cluster.DigestProposalsCommitted)},
 	{"proposal_applied", math.Max, ownMetrics, reported(cluster.DigestProposalsApplied)},
@@ -112,12 +116,18 @@ func latency(op string, quantile float64) func(*subject) cluster.Opt[float64] {
 }
 
 func inMilliseconds(o cluster.Opt[float64]) cluster.Opt[float64] {
-	o.V *= 1000
-	return o
+	return cluster.Map(o, func(seconds float64) float64 { return seconds * 1000 })
 }
 
 func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
-	return cluster.Opt[float64]{V: float64(o.V), OK: o.OK}
+	return cluster.Map(o, func(n int64) float64 { return float64(n) })
+}
+
+// needs reports whether the figure of the cluster is unknown without that of a member. Members
+// that are down are ignored. A sum would be too low without one that may be running.
+func (f figure) needs(m *cluster.Member) bool {
+	isSum := f.whole(1, 1) > 1
+	return m.Up.Or(isSum && m.Started)
 }
 
 // current returns the current figures. Some come from earlier rounds, as in /metrics.
@@ -138,16 +148,17 @@ func (a *api) current(_ *question, view *fleet.View) (any, error) {
 		}
 		for _, f := range figures {
 			value, why := f.of(s), f.why
-			if s.Up.OK && !s.Up.V { // what is left is from before
+			if cluster.IsFalse(s.Up) { // what is left is from before
 				value, why = cluster.Opt[float64]{}, "the member does not respond"
 			}
 			line[f.name] = finite(&g, f.name, value, why)
-			switch before := totals[f.name]; {
-			case value.OK && before.OK:
-				totals[f.name] = cluster.Known(f.whole(before.V, value.V))
-			case value.OK:
+			before, begun := totals[f.name].Get()
+			switch own, ok := value.Get(); {
+			case ok && begun:
+				totals[f.name] = cluster.Known(f.whole(before, own))
+			case ok:
 				totals[f.name] = value
-			case s.Up.V: // members that are down are ignored
+			case f.needs(&v.Members[i]):
 				missing[f.name] = "unknown for " + s.Label + ": " + f.why
 			}
 		}
@@ -195,19 +206,19 @@ type window struct {
 // member.
 func windowOf(view *fleet.View, op, why string) window {
 	w := window{Unavailable: gaps{}}
-	var low, high, sum cluster.Opt[float64]
+	var low, high, mean cluster.Opt[float64]
+	var sum float64
 	quantiles := map[float64]cluster.Opt[float64]{}
 	for _, l := range view.Latency {
 		if l.Op != op || l.Count == 0 {
 			continue
 		}
-		if w.Samples == 0 {
-			low, high, sum = cluster.Known(l.Min), cluster.Known(l.Max), cluster.Known(0.0)
-		}
 		w.Samples += l.Count
-		low.V, high.V, sum.V = min(low.V, l.Min), max(high.V, l.Max), sum.V+l.Sum
+		sum += l.Sum
+		low, high = cluster.Known(min(low.Or(l.Min), l.Min)), cluster.Known(max(high.Or(l.Max), l.Max))
+		mean = cluster.Known(sum / float64(w.Samples))
 		for q, v := range l.Quantiles {
-			quantiles[q] = cluster.Known(max(quantiles[q].V, v))
+			quantiles[q] = cluster.Known(max(quantiles[q].Or(v), v))
 		}
 	}
 	g := &w.Unavailable
@@ -215,8 +226,7 @@ func windowOf(view *fleet.View, op, why string) window {
 	w.P95 = known(g, "p95", inMilliseconds(quantiles[0.95]), why)
 	w.P99 = known(g, "p99", inMilliseconds(quantiles[0.99]), why)
 	w.Min, w.Max = known(g, "min", inMilliseconds(low), why), known(g, "max", inMilliseconds(high), why)
-	sum.V /= float64(max(w.Samples, 1))
-	w.Avg = known(g, "avg", inMilliseconds(sum), why)
+	w.Avg = known(g, "avg", inMilliseconds(mean), why)
 	return w
 }
 

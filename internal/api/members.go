@@ -168,8 +168,7 @@ func (a *api) leader(q *question) (any, error) {
 	if n := len(changes); !since.OK && n > 0 && v.Leader.Term > 0 && changes[n-1].To.Term == v.Leader.Term {
 		since = cluster.Known(changes[n-1].At)
 	}
-	since.V = timeOf(since.V)
-	answer.LeaderSince = known(g, "leader_since", since, "no leader change has been observed yet")
+	answer.LeaderSince = known(g, "leader_since", cluster.Map(since, timeOf), "no leader change has been observed yet")
 	names, _ := a.Fleet.Labels(v.Cluster)
 	slices.Reverse(changes)
 	if len(changes) > 0 {

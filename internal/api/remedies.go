@@ -48,7 +48,9 @@ func (a *api) remedies(_ *question, view *fleet.View) (any, error) {
 			Since: p.Since.UTC(), Figures: []figureLine{}, Plan: p.Plan, Command: p.Command, Held: orNone(p.Held), Failure: p.Failure,
 		}
 		for _, f := range p.Figures {
-			line.Figures = append(line.Figures, figureLine{f.Figure, f.Value.V, f.Member, f.Comparison.String()})
+			if value, ok := f.Value.Get(); ok { // A policy proposes nothing while one is unknown.
+				line.Figures = append(line.Figures, figureLine{f.Figure, value, f.Member, f.Comparison.String()})
+			}
 		}
 		lines = append(lines, line)
 	}

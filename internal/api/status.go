@@ -125,7 +125,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 			s.HealthyMembers++
 		}
 	}
-	s.NetworkPartition = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Partition.V })
+	s.NetworkPartition = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return cluster.IsTrue(m.Partition) })
 	s.Version = known(g, "version", first(s.Versions), "no member reported it")
 	for _, r := range h.Reasons {
 		s.Reasons = append(s.Reasons, reason{r.Code, r.Severity, r.Member, r.Text, r.Alert, moment(r.Since)})
@@ -147,12 +147,14 @@ func errorsOf(v *cluster.Verdict) []endpointError {
 
 // memberCount counts voters and learners, started or not.
 func memberCount(v *cluster.Verdict) cluster.Opt[int] {
-	return cluster.Opt[int]{V: v.Voters.V + v.Learners.V, OK: v.Voters.OK && v.Learners.OK}
+	voters, votersKnown := v.Voters.Get()
+	learners, learnersKnown := v.Learners.Get()
+	return cluster.Opt[int]{V: voters + learners, OK: votersKnown && learnersKnown}
 }
 
 func splitBrain(v *cluster.Verdict) cluster.Opt[bool] {
 	s := v.SplitBrain
-	return cluster.Opt[bool]{V: s.ClusterID.V || s.Leaders.V, OK: s.ClusterID.OK || s.Leaders.OK}
+	return cluster.Opt[bool]{V: cluster.IsTrue(s.ClusterID) || cluster.IsTrue(s.Leaders), OK: s.ClusterID.OK || s.Leaders.OK}
 }
 
 // leaderOf returns the confirmed leader.

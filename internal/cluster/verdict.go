@@ -94,3 +94,12 @@ type EndpointFailure struct {
 	Endpoint string
 	Failure  Failure
 }
+
+// DBSize returns the bytes that the member's database has allocated. It is unknown if the
+// member did not answer.
+func (m *Member) DBSize() Opt[int64] {
+	if m.Status == nil {
+		return Opt[int64]{}
+	}
+	return m.Status.DBSize
+}

@@ -100,7 +100,8 @@ func (f *File) Alerts() Alerts {
 func (f *File) KeptAlerts() int { return int(get[int64](f.c.doc, "monitoring.history.alerts")) }
 
 func (d *document) switchedOn(channel string) bool {
-	return get[bool](d, "alerts."+channel+".enabled")
+	path := "alerts." + channel + ".enabled"
+	return byPath[path] != nil && get[bool](d, path) // The name comes from the file, and may not be a channel.
 }
 
 // absolute returns the file that a key names as an absolute path, because the program

@@ -1,17 +1,31 @@
 package config
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// get returns the value at path, or the zero value if there is none.
+// get returns the value at path, or the zero value if the key is not set. It panics if there is
+// no such key, or if its values have another type: no input can cause that, only our code.
 func get[T any](d *document, path string) T {
-	v, _ := d.settings[path].value.(T)
+	value := d.settings[path].value
+	if value == nil && byPath[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
+		panic("config: there is no key " + path)
+	}
+
+	v, ok := value.(T)
+	if value != nil && !ok {
+		panic(fmt.Sprintf("config: %s is a %T, not a %T", path, value, v))
+	}
 	return v
 }
+
+// listIndex matches what tells the elements of a list apart in a path.
+var listIndex = regexp.MustCompile(`\[\d+\]`)
 
 // decode returns the section at path as a struct. The tag of a field names its key, or its
 // subsection, and may end with ",file" (see filename) or ",absolute" (see absolute). Fields

@@ -61,10 +61,7 @@ func requests(u fleet.Usage, rates []fleet.Rate) []Request {
 }
 
 func rounded(v cluster.Opt[float64]) *float64 {
-	if !v.OK {
-		return nil
-	}
-	return new(round(v.V))
+	return cluster.Map(v, round).Ptr()
 }
 
 // round keeps two decimal places.

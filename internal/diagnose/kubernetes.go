@@ -26,20 +26,20 @@ type APIServers struct {
 // version of their library reveals them. There are none if Kubernetes does not use the cluster.
 func APIServersOf(v *fleet.View) []APIServers {
 	all := []APIServers{}
-	if !v.Kubernetes.V {
+	if !cluster.IsTrue(v.Kubernetes) {
 		return all
 	}
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
 		for _, r := range v.Usage[m.ID].Versions {
-			k := cluster.KubernetesOf(r.Name)
-			if !k.OK || r.PerSecond < busy {
+			k, known := cluster.KubernetesOf(r.Name).Get()
+			if !known || r.PerSecond < busy {
 				continue
 			}
 			at := slices.IndexFunc(all, func(s APIServers) bool { return s.Client == r.Name })
 			if at < 0 {
 				at = len(all)
-				all = append(all, APIServers{Client: r.Name, Kubernetes: k.V.Versions, etcd: k.V.Etcd})
+				all = append(all, APIServers{Client: r.Name, Kubernetes: k.Versions, etcd: k.Etcd})
 			}
 			all[at].Members = append(all[at].Members, m.Label)
 		}
@@ -63,11 +63,11 @@ func Explain(servers []APIServers) string {
 // pair says with which Kubernetes a release of etcd comes, if that is newer than the oldest of
 // the servers.
 func pair(s []APIServers, to cluster.Release) string {
-	k := cluster.KubernetesWith(to)
-	if len(s) == 0 || !k.OK || k.V.Etcd.Compare(s[0].etcd) <= 0 {
+	k, known := cluster.KubernetesWith(to).Get()
+	if len(s) == 0 || !known || k.Etcd.Compare(s[0].etcd) <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("This version comes with Kubernetes %s; the API servers here are of %s.", k.V.Versions, s[0].Kubernetes)
+	return fmt.Sprintf("This version comes with Kubernetes %s; the API servers here are of %s.", k.Versions, s[0].Kubernetes)
 }
 
 // skew returns what is wrong between the servers, and between them and etcd.

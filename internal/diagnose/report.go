@@ -145,7 +145,7 @@ func New(in Input) Report {
 	if in.Compared {
 		r.Data = &Data{Failure: cluster.SafeEndpoint(in.HashFailure)}
 		if v.Hash != nil && v.Hash.Mismatch.OK {
-			r.Data.Same = new(!v.Hash.Mismatch.V)
+			r.Data.Same = new(cluster.IsFalse(v.Hash.Mismatch))
 		}
 	}
 	r.uncompared()
@@ -175,9 +175,7 @@ func memberOf(v *fleet.View, m *cluster.Member) Member {
 		}
 		out.Quota = &q.Bytes
 	}
-	if m.Lag.OK {
-		out.Lag = &m.Lag.V
-	}
+	out.Lag = m.Lag.Ptr()
 	disk := v.Disks[m.ID]
 	out.WALFsync = slow(v, m.Label, disk.WALFsync, cluster.DigestWALFsync)
 	out.Commit = slow(v, m.Label, disk.BackendCommit, cluster.DigestBackendCommit)
@@ -193,17 +191,14 @@ func memberOf(v *fleet.View, m *cluster.Member) Member {
 }
 
 func number(v cluster.Opt[int64]) *float64 {
-	if !v.OK {
-		return nil
-	}
-	return new(float64(v.V))
+	return cluster.Map(v, func(n int64) float64 { return float64(n) }).Ptr()
 }
 
 // slow returns the measured disk latency or, if there was too little activity, the latency
 // since the member started.
 func slow(v *fleet.View, member string, measured cluster.Opt[float64], histogram string) *Slow {
-	if measured.OK {
-		return &Slow{Seconds: measured.V}
+	if seconds, known := measured.Get(); known {
+		return &Slow{Seconds: seconds}
 	}
 	for _, d := range v.Digests {
 		for _, h := range d.Histograms {
@@ -214,8 +209,8 @@ func slow(v *fleet.View, member string, measured cluster.Opt[float64], histogram
 			for i := range start.Buckets {
 				start.Buckets[i].Count = 0
 			}
-			if p99 := cluster.QuantileBetween(0.99, start, h); p99.OK {
-				return &Slow{Seconds: p99.V, SinceStart: true}
+			if p99, known := cluster.QuantileBetween(0.99, start, h).Get(); known {
+				return &Slow{Seconds: p99, SinceStart: true}
 			}
 		}
 	}

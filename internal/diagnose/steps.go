@@ -169,7 +169,7 @@ func quorumLost(in Input, _ cluster.HealthReason) []Step {
 	steps := []Step{{"Check the view of each member:", []string{"etcdctl endpoint status -w table"}}}
 	var down []string
 	for i := range in.View.Verdict.Members {
-		if m := &in.View.Verdict.Members[i]; m.Up.OK && !m.Up.V && !m.Learner {
+		if m := &in.View.Verdict.Members[i]; cluster.IsFalse(m.Up) && !m.Learner {
 			down = append(down, m.Label)
 		}
 	}
@@ -208,13 +208,13 @@ func alarm(in Input, r cluster.HealthReason) []Step {
 // being defragmented.
 func makeRoom(in Input, _ cluster.HealthReason) []Step {
 	v := &in.View.Verdict
-	if !v.HasQuorum.V {
+	if !cluster.IsTrue(v.HasQuorum) {
 		return nil
 	}
 	var revision int64
 	for i := range v.Members {
-		if st := v.Members[i].Status; st != nil && st.Revision.OK {
-			revision = max(revision, st.Revision.V)
+		if st := v.Members[i].Status; st != nil {
+			revision = max(revision, st.Revision.Or(revision))
 		}
 	}
 	if revision == 0 {

@@ -35,8 +35,8 @@ func DefragmentationRisk(version string) string {
 		return "It is not known whether this version can be defragmented safely."
 	}
 	for _, d := range cluster.Defects {
-		if fixed := d.FixedIn(r); d.Defragmenting && fixed.OK {
-			return fmt.Sprintf("%s Fixed in %s.", d.Text, fixed.V)
+		if fixed, affected := d.FixedIn(r).Get(); d.Defragmenting && affected {
+			return fmt.Sprintf("%s Fixed in %s.", d.Text, fixed)
 		}
 	}
 	return ""
@@ -117,7 +117,7 @@ func mixed(v *cluster.Verdict, all []group) []Finding {
 // downgrading returns the members that report an enabled downgrade.
 func downgrading(v *cluster.Verdict) (members []string) {
 	for i := range v.Members {
-		if st := v.Members[i].Status; st != nil && st.DowngradeEnabled.V {
+		if st := v.Members[i].Status; st != nil && cluster.IsTrue(st.DowngradeEnabled) {
 			members = append(members, v.Members[i].Label)
 		}
 	}
@@ -149,15 +149,15 @@ func defects(all []group) []Finding {
 	for _, d := range cluster.Defects {
 		at := map[cluster.Release]int{} // findings by the release with the fix
 		for _, r := range all {
-			fixed := d.FixedIn(r.release)
-			if !fixed.OK {
+			fixed, affected := d.FixedIn(r.release).Get()
+			if !affected {
 				continue
 			}
-			i, ok := at[fixed.V]
+			i, ok := at[fixed]
 			if !ok {
 				i = len(found)
-				at[fixed.V] = i
-				f := Finding{Severity: cluster.Warning, Text: fmt.Sprintf("%s Fixed in %s.", d.Text, fixed.V), Link: d.Link}
+				at[fixed] = i
+				f := Finding{Severity: cluster.Warning, Text: fmt.Sprintf("%s Fixed in %s.", d.Text, fixed), Link: d.Link}
 				if d.Urgent {
 					f.Severity, f.Text = cluster.Critical, f.Text+" Upgrade now."
 				}

@@ -41,7 +41,8 @@ func statusOf(r *pb.StatusResponse, took time.Duration) (st cluster.Status, prob
 	st.DBInUse = upTo(cluster.MaxBytes, r.GetDbSizeInUse(), "dbSizeInUse", reject)
 	// etcd stores the two sizes one after the other at each commit, so the size
 	// in use may be ahead of the total by one commit, but not by much.
-	if st.DBSize.OK && st.DBInUse.OK && st.DBInUse.V > 2*st.DBSize.V {
+	size, sized := st.DBSize.Get()
+	if used, known := st.DBInUse.Get(); known && sized && used > 2*size {
 		st.DBInUse = cluster.Opt[int64]{}
 		reject("dbSizeInUse")
 	}

@@ -180,8 +180,8 @@ func (r *Reader) Quotas(members []cluster.Member, configured int64) map[cluster.
 	quotas := map[cluster.ID]cluster.Quota{}
 	for i := range members {
 		m := &members[i]
-		if q := cluster.QuotaOf(m.Status, r.Quota(m.ID), configured); q.OK {
-			quotas[m.ID] = q.V
+		if q, known := cluster.QuotaOf(m.Status, r.Quota(m.ID), configured).Get(); known {
+			quotas[m.ID] = q
 		}
 	}
 	return quotas

@@ -41,7 +41,7 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 			continue // learners reject the call
 		}
 		label[m.ID] = m.Label
-		if r := m.Status.Revision.V; revision == 0 || r < revision {
+		if r := m.Status.Revision.Or(revision); revision == 0 || r < revision {
 			revision = r
 		}
 	}

@@ -179,7 +179,11 @@ func (f *Facts) present(s *Step) error {
 // it was defragmented since the plan was made.
 func (f *Facts) lean(s *Step) bool {
 	m := f.Member(s.member)
-	return m != nil && m.Status != nil && m.Status.DBSize.OK && gainOf(m) < s.minGain && !f.NoSpace()
+	if m == nil || f.NoSpace() {
+		return false
+	}
+	d, known := databaseOf(m)
+	return known && d.gain() < s.minGain
 }
 
 // handOver returns an error if the member of the step cannot hand over the
@@ -188,7 +192,7 @@ func (f *Facts) handOver(s *Step) error {
 	if f.heirOf(s) == nil {
 		return errNoHeir
 	}
-	if len(f.well()) < f.QuorumSize.V {
+	if len(f.well()) < f.quorum() {
 		return errors.New(f.absent(0))
 	}
 	return nil
@@ -227,14 +231,15 @@ func (f *Facts) room() error {
 		if !m.Listed || !m.Started {
 			continue
 		}
-		if m.Status == nil || !m.Status.DBSize.OK {
+		allocated, known := m.DBSize().Get()
+		if !known {
 			return fmt.Errorf("the size of the database of %s is not known", m.Label)
 		}
 		quota, ok := f.Quotas[m.ID]
 		if !ok {
 			return fmt.Errorf("the quota of %s is not known: set db_quota_bytes in the configuration of the cluster", m.Label)
 		}
-		if size := float64(m.Status.DBSize.V); size > roomShare*quota.Bytes {
+		if size := float64(allocated); size > roomShare*quota.Bytes {
 			return fmt.Errorf("the database of %s still takes %s of a quota of %s: delete keys that are no longer needed, or start the members with a larger --quota-backend-bytes",
 				m.Label, cluster.Bytes(size), cluster.Bytes(quota.Bytes))
 		}

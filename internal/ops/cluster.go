@@ -111,10 +111,10 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 	c.last = f
 	known := c.kubernetes
 	c.mu.Unlock()
-	if !known.OK && f.HasQuorum.V {
+	if !known.OK && cluster.IsTrue(f.HasQuorum) {
 		known = c.findKubernetes(ctx)
 	}
-	f.Kubernetes = known.V
+	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(known), !known.OK
 	f.Given = c.given(ctx, &f)
 	return f, nil
 }

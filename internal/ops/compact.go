@@ -36,7 +36,7 @@ func (c CompactHistory) Plan(f Facts) Plan {
 	if f.compactedByKubernetes() {
 		p.advise("Kubernetes stores its objects here and compacts them every five minutes: there is little to gain, and clients that are behind have to list all objects again.")
 	}
-	if c.UpTo > f.Revision() {
+	if now := f.Revision(); now > 0 && c.UpTo > now {
 		p.refuse(fmt.Errorf("the cluster is only at revision %d", f.Revision()))
 		return p
 	}
@@ -47,6 +47,11 @@ func (c CompactHistory) Plan(f Facts) Plan {
 // add adds the step if there is anything to compact.
 func (c CompactHistory) add(p *Plan, f *Facts) {
 	now, before := f.Revision(), f.compacted()
+	if now == 0 {
+		p.refuse(errors.New("no member reports the revision of the cluster"))
+		return
+	}
+
 	to := now - max(c.Keep, 0)
 	if c.UpTo > 0 {
 		to = min(to, c.UpTo)
@@ -68,9 +73,9 @@ func (f *Facts) Revision() int64 {
 	var newest int64
 	for _, m := range f.Members {
 		if m.Status != nil {
-			newest = max(newest, m.Status.Revision.V)
+			newest = max(newest, m.Status.Revision.Or(newest))
 		}
-		newest = max(newest, m.Read.Revision.V)
+		newest = max(newest, m.Read.Revision.Or(newest))
 	}
 	return newest
 }
@@ -79,7 +84,7 @@ func (f *Facts) Revision() int64 {
 func (f *Facts) compacted() int64 {
 	var last float64
 	for _, d := range f.Digests {
-		last = max(last, d.Value(cluster.DigestCompactRevision).V)
+		last = max(last, d.Value(cluster.DigestCompactRevision).Or(last))
 	}
 	return int64(last)
 }
@@ -87,8 +92,8 @@ func (f *Facts) compacted() int64 {
 // compactedByKubernetes reports whether Kubernetes uses the cluster and, as far as the members'
 // metrics show it, still compacts it.
 func (f *Facts) compactedByKubernetes() bool {
-	c := cluster.CompactionOf(slices.Collect(maps.Values(f.Digests)))
-	return f.Kubernetes && (!c.OK || !c.V.Last.IsZero() && !c.V.Stopped(f.Now))
+	c, known := cluster.CompactionOf(slices.Collect(maps.Values(f.Digests))).Get()
+	return f.Kubernetes && (!known || !c.Last.IsZero() && !c.Stopped(f.Now))
 }
 
 // behind returns an error if a compaction would hurt watchers, unless that is
@@ -98,12 +103,12 @@ func (f *Facts) behind(accepted bool) error {
 		return nil
 	}
 	for _, m := range f.well() {
-		slow := f.Digests[m.ID].Value(cluster.DigestSlowWatchers)
-		if !slow.OK {
+		slow, known := f.Digests[m.ID].Value(cluster.DigestSlowWatchers).Get()
+		if !known {
 			return fmt.Errorf("the metrics of %s cannot be read, so it is unknown whether its watchers are behind", m.Label)
 		}
-		if slow.V > 0 {
-			return fmt.Errorf("%s of %s are behind, and may lose events", cluster.Count(int(slow.V), "watcher"), m.Label)
+		if slow > 0 {
+			return fmt.Errorf("%s of %s are behind, and may lose events", cluster.Count(int(slow), "watcher"), m.Label)
 		}
 	}
 	return nil
@@ -118,7 +123,7 @@ func freeing(f *Facts, s *Step) error {
 	var used int64
 	for _, m := range f.Members {
 		if m.Status != nil {
-			used += m.Status.DBInUse.V
+			used += m.Status.DBInUse.Or(0) // A size that goes missing only prolongs the wait.
 		}
 	}
 	if used < s.before || s.before == 0 {
@@ -172,8 +177,8 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 func (f *Facts) crowded() error {
 	for _, m := range f.Members {
 		quota := f.Quotas[m.ID].Bytes
-		if m.Status != nil && quota > 0 && float64(m.Status.DBInUse.V) > roomShare*quota {
-			return errors.New("Of the quota of " + cluster.Bytes(quota) + ", " + m.Label + " uses " + cluster.Bytes(float64(m.Status.DBInUse.V)) +
+		if d, known := databaseOf(&m); known && quota > 0 && float64(d.used) > roomShare*quota {
+			return errors.New("Of the quota of " + cluster.Bytes(quota) + ", " + m.Label + " uses " + cluster.Bytes(float64(d.used)) +
 				" for keys and their history. If most of it is keys, delete some, or start the members with a larger --quota-backend-bytes.")
 		}
 	}

@@ -19,10 +19,18 @@ func (f *Facts) Copyable() error {
 		return nil
 	}
 	for _, m := range f.Members {
-		if m.Status == nil || !m.Status.DBInUse.OK {
+		if m.Status == nil {
 			continue // no snapshot can come from it
 		}
-		quota, size := f.Quotas[m.ID].Bytes, float64(m.Status.DBInUse.V)
+		used, known := m.Status.DBInUse.Get()
+		if !known { // At worst, all of the file is in use.
+			used, known = m.Status.DBSize.Get()
+		}
+		if !known {
+			return fmt.Errorf("the size of the database of %s is not known", m.Label)
+		}
+
+		quota, size := f.Quotas[m.ID].Bytes, float64(used)
 		// Before 3.6, only the members' own metrics have the quota, and k3s and RKE2 serve those elsewhere.
 		if size <= copyShare*cmp.Or(quota, cluster.DefaultQuota) {
 			continue

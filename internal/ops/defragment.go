@@ -61,7 +61,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		}
 		if err := f.spare(m.ID, d.Outage); err != nil {
 			p.refuse(err)
-			if f.Voters.V <= 2 {
+			if f.voters() <= 2 {
 				p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
 			}
 			return p
@@ -69,7 +69,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		d.add(&p, &f, m)
 	}
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= probedFrom }
-	if f.Kubernetes && slices.ContainsFunc(p.Steps, long) {
+	if (f.Kubernetes || f.KubernetesUnknown) && slices.ContainsFunc(p.Steps, long) {
 		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: increase failureThreshold in the manifest of etcd first.")
 	}
 	return p
@@ -85,16 +85,17 @@ func (f *Facts) allowed(hours config.Hours) error {
 
 // add adds the steps for one member.
 func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
-	gain := gainOf(m)
-	still, basis := f.standstill(m)
-	if m.ID == f.Leader.Leader && f.Voters.V > 1 && still >= handOverFrom {
+	db, _ := databaseOf(m) // A member whose sizes are unknown was left out.
+	gain := db.gain()
+	still, basis := f.standstill(m.ID, db)
+	if m.ID == f.Leader.Leader && f.voters() > 1 && still >= handOverFrom {
 		if heir := f.heir(m.ID); heir != nil {
 			s := p.step(MoveLeader, m, fmt.Sprintf("%s hands the leadership to %s, so that leases can be renewed", m.Label, heir.Label))
 			s.hours, s.minGain = d.Hours, d.MinGain
 		}
 	}
 	s := p.step(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
-		m.Label, cluster.Bytes(float64(gain)), cluster.Bytes(float64(m.Status.DBSize.V)), seconds(still), basis))
+		m.Label, cluster.Bytes(float64(gain)), cluster.Bytes(float64(db.size)), seconds(still), basis))
 	s.Gain, s.Standstill, s.accepted = &gain, &still, d.Outage
 	s.hours, s.minGain = d.Hours, d.MinGain
 }
@@ -107,10 +108,11 @@ func (d Defragment) leaveOut(f *Facts, m *cluster.Member) string {
 	if m.Learner {
 		return "learners cannot be defragmented"
 	}
-	if m.Status == nil || !m.Status.DBSize.OK || !m.Status.DBInUse.OK {
+	db, sized := databaseOf(m)
+	if !sized {
 		return "it does not report the size of its database"
 	}
-	gain := gainOf(m)
+	gain := db.gain()
 	if f.NoSpace() {
 		return ""
 	}
@@ -118,7 +120,7 @@ func (d Defragment) leaveOut(f *Facts, m *cluster.Member) string {
 		return fmt.Sprintf("it would free only %s, less than %s", cluster.Bytes(float64(gain)), cluster.Bytes(float64(d.MinGain)))
 	}
 	quota, known := f.Quotas[m.ID]
-	if share := float64(m.Status.DBSize.V) / quota.Bytes; d.MinQuotaShare > 0 && known && share < d.MinQuotaShare {
+	if share := float64(db.size) / quota.Bytes; d.MinQuotaShare > 0 && known && share < d.MinQuotaShare {
 		return fmt.Sprintf("its database takes %.0f %% of the quota, less than %.0f %%", share*100, d.MinQuotaShare*100)
 	}
 	if d.MinQuotaShare > 0 && !known {
@@ -127,18 +129,27 @@ func (d Defragment) leaveOut(f *Facts, m *cluster.Member) string {
 	return ""
 }
 
-func gainOf(m *cluster.Member) int64 {
+// database has the sizes of a member's database, in bytes.
+type database struct{ size, used int64 }
+
+// databaseOf returns the sizes, and whether both are known.
+func databaseOf(m *cluster.Member) (database, bool) {
 	if m.Status == nil {
-		return 0
+		return database{}, false
 	}
-	return max(m.Status.DBSize.V-m.Status.DBInUse.V, 0)
+	size, sizeKnown := m.Status.DBSize.Get()
+	used, usedKnown := m.Status.DBInUse.Get()
+	return database{size, used}, sizeKnown && usedKnown
 }
+
+// gain is what a defragmentation frees at least.
+func (d database) gain() int64 { return max(d.size-d.used, 0) }
 
 // standstill estimates how many seconds a member will not respond during its
 // defragmentation, and returns what the estimate is based on.
-func (f *Facts) standstill(m *cluster.Member) (seconds float64, basis string) {
-	bySize := math.Max(float64(m.Status.DBInUse.V)/defragmentRate, 0.1)
-	earlier := f.Digests[m.ID].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
+func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis string) {
+	bySize := math.Max(float64(db.used)/defragmentRate, 0.1)
+	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
 	// If the mean is far shorter, there was less data then.
 	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
 		return mean, "the mean of " + cluster.Count(int(earlier.Count), "earlier run")
@@ -169,11 +180,11 @@ func (f *Facts) chosen(names []string) ([]*cluster.Member, error) {
 }
 
 // heir returns the best member to take over from the leader: the healthy voter
-// that is least behind, or nil if there is none.
+// that is least behind, or nil if there is none. One whose lag is unknown comes last.
 func (f *Facts) heir(leader cluster.ID) *cluster.Member {
 	var best *cluster.Member
 	for _, m := range f.well(leader) {
-		if best == nil || m.Lag.V < best.Lag.V {
+		if best == nil || m.Lag.Or(math.MaxUint64) < best.Lag.Or(math.MaxUint64) {
 			best = m
 		}
 	}

@@ -58,9 +58,10 @@ func (o AllowDowngrade) release() (cluster.Release, bool) {
 func minor(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
 
 // downgrade returns the minor version to which a downgrade is enabled, 0.0.0 if none is.
+// Members before 3.6 do not report it.
 func (f *Facts) downgrade() (to cluster.Release) {
 	for i := range f.Members {
-		if st := f.Members[i].Status; st != nil && st.DowngradeEnabled.V {
+		if st := f.Members[i].Status; st != nil && cluster.IsTrue(st.DowngradeEnabled) {
 			to, _ = cluster.ParseRelease(st.DowngradeTarget)
 		}
 	}

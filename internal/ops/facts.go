@@ -27,6 +27,8 @@ type Facts struct {
 	// Kubernetes is true if Kubernetes stores its objects here. It then compacts
 	// the cluster itself.
 	Kubernetes bool
+	// KubernetesUnknown is true if the keys that would show that could not be read.
+	KubernetesUnknown bool
 	// Given are the names with which members were added that have never started. etcd
 	// does not store them; members that were added with etcdctl are missing.
 	Given map[cluster.ID]string
@@ -46,14 +48,19 @@ func trouble(m *cluster.Member) string {
 		return m.Failure.Text
 	case m.Unreached, !m.Up.OK:
 		return "no endpoint leads to it; add its client URL to the endpoints"
-	case !m.Up.V:
+	case cluster.IsFalse(m.Up):
 		return "it does not answer"
 	case m.Learner:
 		return ""
-	case !m.Confirmed.V:
+	case !m.Confirmed.OK:
+		return "it is unknown whether it serves linearizable reads"
+	case cluster.IsFalse(m.Confirmed):
 		return "it serves no linearizable reads"
-	case m.Lag.V > maxLag:
-		return fmt.Sprintf("it is %d raft entries behind", m.Lag.V)
+	}
+
+	// An unknown lag is no trouble: a member serves a linearizable read only when it has caught up.
+	if lag, known := m.Lag.Get(); known && lag > maxLag {
+		return fmt.Sprintf("it is %d raft entries behind", lag)
 	}
 	return ""
 }
@@ -104,15 +111,15 @@ func (f *Facts) unsound() error {
 	switch {
 	case !f.Up:
 		return errors.New("no member answers" + f.failures())
-	case f.SplitBrain.ClusterID.V:
+	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		return errors.New("the endpoints belong to different clusters")
-	case f.SplitBrain.Leaders.V:
+	case cluster.IsTrue(f.SplitBrain.Leaders):
 		return errors.New("two parts of the cluster have different leaders")
-	case f.HasQuorum.OK && !f.HasQuorum.V:
+	case cluster.IsFalse(f.HasQuorum):
 		return errors.New("the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
 		return fmt.Errorf("it is unknown whether the cluster has a quorum (%s)%s", f.QuorumUnknown, f.failures())
-	case !f.Voters.OK || !f.QuorumSize.OK || !f.MembershipStale.OK || f.MembershipStale.V:
+	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("there is no confirmed member list")
 	case f.Leader.Leader == 0:
 		return errors.New("the leader is not known")
@@ -121,6 +128,13 @@ func (f *Facts) unsound() error {
 	}
 	return nil
 }
+
+// voters returns the number of voting members, and 0 if it is unknown. No decision rests on
+// that 0, because unsound then refuses every plan and every step.
+func (f *Facts) voters() int { return f.Voters.Or(0) }
+
+// quorum returns the size of the quorum, and like voters 0 if it is unknown.
+func (f *Facts) quorum() int { return f.QuorumSize.Or(0) }
 
 // failures returns why the first few endpoints failed, to be appended to a text.
 func (f *Facts) failures() string {
@@ -132,10 +146,10 @@ func (f *Facts) failures() string {
 }
 
 // busy returns the member that is being defragmented, according to the members'
-// own metrics, or "".
+// own metrics, or "". If these cannot be read, that shows as a member that serves no reads.
 func (f *Facts) busy() string {
 	for id, d := range f.Digests {
-		if d.Value(cluster.DigestDefragInflight).V > 0 {
+		if n, known := d.Value(cluster.DigestDefragInflight).Get(); known && n > 0 {
 			return f.LabelOf(id)
 		}
 	}
@@ -148,16 +162,16 @@ func (f *Facts) spare(id cluster.ID, outage bool) error {
 	if busy := f.busy(); busy != "" && busy != f.LabelOf(id) {
 		return fmt.Errorf("%s is being defragmented", busy)
 	}
-	if len(f.well(id)) >= f.QuorumSize.V {
+	if len(f.well(id)) >= f.quorum() {
 		return nil
 	}
-	if f.Voters.V > 2 {
+	if f.voters() > 2 {
 		return fmt.Errorf("the cluster cannot do without %s now: %s", f.LabelOf(id), f.absent(id))
 	}
 	if !outage {
-		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", cluster.Count(f.Voters.V, "voting member"), f.LabelOf(id))
+		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", cluster.Count(f.voters(), "voting member"), f.LabelOf(id))
 	}
-	if len(f.well()) < f.Voters.V {
+	if len(f.well()) < f.voters() {
 		return errors.New(f.absent(id))
 	}
 	return nil

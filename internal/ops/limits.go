@@ -76,7 +76,7 @@ func (f *Facts) addable(gone cluster.ID) error {
 			return errors.New(f.inTheWay(&m))
 		default:
 			voters++
-			if trouble(&m) != "" && (gone != 0 || m.Up.OK && !m.Up.V && !m.Unreached) {
+			if trouble(&m) != "" && (gone != 0 || cluster.IsFalse(m.Up) && !m.Unreached) {
 				absent = append(absent, f.inTheWay(&m))
 			}
 		}
@@ -84,7 +84,7 @@ func (f *Facts) addable(gone cluster.ID) error {
 	if need := l.connected(voters); voters-len(absent) < need {
 		return fmt.Errorf("etcd %s accepts a new member only if %d of %d voting members are connected, but %s", version, need, voters, strings.Join(absent, "; "))
 	}
-	if n := len(learners); n > 0 && (l.learners > 0 || gone != 0 && n >= f.Learners.V) {
+	if n := len(learners); n > 0 && (l.learners > 0 || gone != 0 && n >= f.Learners.Or(n)) {
 		return errors.New(tooManyLearners(learners))
 	}
 	return nil

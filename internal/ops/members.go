@@ -20,12 +20,12 @@ func (f *Facts) removable(id cluster.ID) error {
 	if m.Learner {
 		return nil
 	}
-	if f.Voters.V == 1 {
+	if f.voters() == 1 {
 		return errors.New("it is the only voting member")
 	}
-	left, need := len(f.well(id)), cluster.QuorumSize(f.Voters.V-1)
+	left, need := len(f.well(id)), cluster.QuorumSize(f.voters()-1)
 	if left < need {
-		return fmt.Errorf("without it, the quorum is %d of %d voting members, but only %d %s healthy: %s", need, f.Voters.V-1, left, map[bool]string{true: "is", false: "are"}[left == 1], f.absent(id))
+		return fmt.Errorf("without it, the quorum is %d of %d voting members, but only %d %s healthy: %s", need, f.voters()-1, left, map[bool]string{true: "is", false: "are"}[left == 1], f.absent(id))
 	}
 	return nil
 }
@@ -38,10 +38,12 @@ func (f *Facts) caughtUp(id cluster.ID) error {
 		return errors.New("it is not in the member list")
 	case !m.Started:
 		return errors.New("it has not been started yet")
-	case m.Up.OK && !m.Unreached && !m.Up.V:
+	case cluster.IsFalse(m.Up) && !m.Unreached:
 		return errors.New("it does not answer")
-	case m.Lag.V > maxLag:
-		return fmt.Errorf("it is %d raft entries behind", m.Lag.V)
+	}
+
+	if lag, known := m.Lag.Get(); known && lag > maxLag {
+		return fmt.Errorf("it is %d raft entries behind", lag)
 	}
 	return nil // if it cannot be reached from here, the leader decides when it is promoted
 }
@@ -58,7 +60,7 @@ func (f *Facts) promotable(id cluster.ID) error {
 // oneMoreVote returns an error if the quorum would be at risk with one more voting
 // member. gone is a member that is removed before, or 0.
 func (f *Facts) oneMoreVote(gone cluster.ID) error {
-	voters := f.Voters.V + 1
+	voters := f.voters() + 1
 	if m := f.Member(gone); m != nil && m.Listed && !m.Learner {
 		voters--
 	}
@@ -111,7 +113,7 @@ func (f *Facts) remove(p *Plan, m *cluster.Member) {
 		p.step(MoveLeader, m, m.Label+" hands the leadership over, so that writes continue")
 	}
 	p.step(RemoveMember, m, "remove "+f.described(m)+" from the cluster")
-	if after := f.Voters.V - 1; !m.Learner && len(f.well(m.ID)) == cluster.QuorumSize(after) {
+	if after := f.voters() - 1; !m.Learner && len(f.well(m.ID)) == cluster.QuorumSize(after) {
 		p.advise(fmt.Sprintf("Afterwards, none of the %d voting members may fail.", after))
 	}
 }

@@ -110,7 +110,7 @@ func (c *Cluster) name(ctx context.Context, id cluster.ID, name string) {
 func (c *Cluster) given(ctx context.Context, f *Facts) map[cluster.ID]string {
 	names := map[cluster.ID]string{}
 	for _, l := range f.List {
-		if l.Started() || !f.HasQuorum.V {
+		if l.Started() || !cluster.IsTrue(f.HasQuorum) {
 			continue
 		}
 		c.mu.Lock()

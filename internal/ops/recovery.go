@@ -60,11 +60,11 @@ type ByHand struct {
 func Recover(f Facts, logs map[string]Log, snapshot string, on Machines) Recovery {
 	r := Recovery{Cluster: f.Cluster, Refusals: []string{}, Steps: []ByHand{}, members: f.List}
 	r.Survivors = r.survivors(&f, logs)
-	if f.HasQuorum.V {
+	if cluster.IsTrue(f.HasQuorum) {
 		r.Refusals = append(r.Refusals, "the cluster has a quorum: a recovery is not needed and would destroy data")
 		return r
 	}
-	if f.SplitBrain.ClusterID.V {
+	if cluster.IsTrue(f.SplitBrain.ClusterID) {
 		r.Refusals = append(r.Refusals, "the endpoints belong to different clusters: give only those of one cluster")
 	}
 	if f.QuorumUnknown == cluster.UnknownTLS {
@@ -122,8 +122,12 @@ func strangers(f *Facts, logs map[string]Log) []string {
 func (r *Recovery) survivors(f *Facts, logs map[string]Log) []Survivor {
 	list := []Survivor{}
 	for _, m := range f.Members {
-		if st := m.Status; st != nil && !m.Learner && st.RaftIndex.OK {
-			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: st.RaftIndex.V, id: m.ID})
+		st := m.Status
+		if st == nil || m.Learner {
+			continue
+		}
+		if committed, known := st.RaftIndex.Get(); known {
+			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: committed, id: m.ID})
 		}
 	}
 	for dir, l := range logs {
@@ -226,5 +230,5 @@ func (f *Facts) needed() string {
 	if !f.QuorumSize.OK {
 		return "more than half of the voting members"
 	}
-	return fmt.Sprintf("%d of %d voting members", f.QuorumSize.V, f.Voters.V)
+	return fmt.Sprintf("%d of %d voting members", f.quorum(), f.voters())
 }

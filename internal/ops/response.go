@@ -45,7 +45,8 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 	f := c.last
 	c.mu.Unlock()
 
-	header := &pb.ResponseHeader{ClusterId: uint64(f.MainCluster), MemberId: uint64(f.Leader.Leader), RaftTerm: f.Term.V}
+	term := f.Term.Or(0) // In etcd's messages, 0 is a field that is not set.
+	header := &pb.ResponseHeader{ClusterId: uint64(f.MainCluster), MemberId: uint64(f.Leader.Leader), RaftTerm: term}
 	r := &Response{Header: header}
 	for _, l := range f.List {
 		r.Members = append(r.Members, &pb.Member{ID: uint64(l.ID), Name: l.Name, PeerURLs: l.PeerURLs, ClientURLs: l.ClientURLs, IsLearner: l.IsLearner})

@@ -202,13 +202,22 @@ func (r *runner) step(ctx context.Context, s Step) error {
 		return fmt.Errorf("%s: %w", s.Text, err)
 	}
 	result.State = Done
-	if m := f.Member(s.member); s.Gain != nil && m != nil && m.Status != nil {
-		gained := max(s.before-m.Status.DBSize.V, 0)
+	if gained, known := f.gained(&s).Get(); known {
 		result.Gained = &gained
 		r.result.Gained += gained
 	}
 	r.notify()
 	return nil
+}
+
+// gained returns the bytes that a defragmentation has freed. It is unknown for other steps,
+// and if the size before or after is.
+func (f *Facts) gained(s *Step) cluster.Opt[int64] {
+	m := f.Member(s.member)
+	if s.Gain == nil || m == nil || s.before == 0 {
+		return cluster.Opt[int64]{}
+	}
+	return cluster.Map(m.DBSize(), func(after int64) int64 { return max(s.before-after, 0) })
 }
 
 // until looks at the cluster until it is sound and done returns no error. When the patience has
@@ -256,7 +265,7 @@ func (r *runner) do(ctx context.Context, d deed, f *Facts, s *Step) error {
 	if s.Action != Defrag {
 		return d.do(ctx, r.hands, f, s)
 	}
-	if f.Leader.Leader == s.member && f.Voters.V > 1 && f.heir(s.member) != nil && r.standstill(s) >= handOverFrom {
+	if f.Leader.Leader == s.member && f.voters() > 1 && f.heir(s.member) != nil && r.standstill(s) >= handOverFrom {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := handOver(ctx, r.hands, f, &move); err != nil {
 			return fmt.Errorf("hand the leadership over: %w", err)
@@ -267,8 +276,8 @@ func (r *runner) do(ctx context.Context, d deed, f *Facts, s *Step) error {
 		}
 		*f = after
 	}
-	if m := f.Member(s.member); m != nil && m.Status != nil {
-		s.before = m.Status.DBSize.V
+	if m := f.Member(s.member); m != nil {
+		s.before = m.DBSize().Or(0) // With 0, no gain is reported.
 	}
 	err := d.do(ctx, r.hands, f, s)
 	if err == nil {
@@ -303,7 +312,7 @@ func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 			continue
 		}
 		m := f.Member(s.member)
-		if m == nil || m.Up.V || f.gone(s.member) {
+		if m == nil || cluster.IsTrue(m.Up) || f.gone(s.member) {
 			good++
 		} else {
 			good = 0

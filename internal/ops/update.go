@@ -37,7 +37,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	urls := strings.Join(u.PeerURLs, ",")
 	p.step(UpdateMember, m, fmt.Sprintf("the other members reach %s at %s", m.Label, urls)).PeerURLs = u.PeerURLs
 	p.advise(m.Label + " must listen there: see its flag --listen-peer-urls.")
-	if f.Voters.V == 2 && !m.Learner {
+	if f.voters() == 2 && !m.Learner {
 		p.advise("If the other member cannot reach it there, the cluster loses its quorum.")
 	}
 	return p
@@ -46,7 +46,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 // movable returns an error if the quorum would be lost in case that the others cannot
 // reach the member at its new URLs. With two voting members, that cannot be avoided.
 func (f *Facts) movable(m *cluster.Member) error {
-	if m.Learner || f.Voters.V < 3 || len(f.well(m.ID)) >= f.QuorumSize.V {
+	if m.Learner || f.voters() < 3 || len(f.well(m.ID)) >= f.quorum() {
 		return nil
 	}
 	return fmt.Errorf("the quorum would be lost if the others cannot reach %s at its new address: %s", m.Label, f.absent(m.ID))

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
@@ -138,9 +140,19 @@ func (w *Watcher) helped(ctx context.Context, p *Proposal) ([]Figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	after, there := Conditions(&view, p.Policy)
-	if there || !view.Verdict.HasQuorum.V {
+	return resolved(&view, p.Policy)
+}
+
+// resolved returns the figures of a policy, and an error unless its problem is known to be gone.
+func resolved(view *fleet.View, p config.Policy) ([]Figure, error) {
+	after, there := evaluate(view, p)
+	switch {
+	case cluster.IsTrue(there) || cluster.IsFalse(view.Verdict.HasQuorum):
 		return after, fmt.Errorf("the problem remains after all steps: %s", view.Health.Summary())
+	case !view.Verdict.HasQuorum.OK:
+		return after, fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
+	case !there.OK:
+		return after, fmt.Errorf("it is unknown whether the steps helped: %v", after)
 	}
 	return after, nil
 }
@@ -206,8 +218,8 @@ func (w *Watcher) ended(p *Proposal, by string, after []Figure, err error) {
 func values(list []Figure) map[string]float64 {
 	m := map[string]float64{}
 	for _, f := range list {
-		if f.Value.OK {
-			m[f.Figure] = f.Value.V
+		if value, known := f.Value.Get(); known {
+			m[f.Figure] = value
 		}
 	}
 	return m

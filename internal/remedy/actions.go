@@ -23,7 +23,7 @@ var problems = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
 	"learner": func(view *fleet.View, f *ops.Facts) cluster.ID {
 		for i := range view.Verdict.Members {
 			m := &view.Verdict.Members[i]
-			if m.Learner && m.Up.V && m.Lag.OK && allowed(ops.Promote{Member: m.ID.String()}, f) {
+			if m.Learner && cluster.IsTrue(m.Up) && m.Lag.OK && allowed(ops.Promote{Member: m.ID.String()}, f) {
 				return m.ID
 			}
 		}
@@ -55,15 +55,20 @@ const muchFaster = 4
 // of the leader.
 func faster(view *fleet.View, f *ops.Facts) cluster.ID {
 	leader, best := view.Verdict.Leader.Leader, nobody
-	slow, fastest := view.Disks[leader].WALFsync, 0.0
+	slow, measured := view.Disks[leader].WALFsync.Get()
+	if !measured {
+		return nobody
+	}
+
+	fastest := 0.0
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		disk := view.Disks[m.ID].WALFsync
-		if m.ID == leader || !disk.OK || !slow.OK || disk.V > slow.V/muchFaster || best != nobody && disk.V >= fastest {
+		disk, known := view.Disks[m.ID].WALFsync.Get()
+		if m.ID == leader || !known || disk > slow/muchFaster || best != nobody && disk >= fastest {
 			continue
 		}
 		if allowed(ops.HandOver{To: m.ID.String()}, f) {
-			best, fastest = m.ID, disk.V
+			best, fastest = m.ID, disk
 		}
 	}
 	return best

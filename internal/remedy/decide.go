@@ -75,15 +75,29 @@ func Decide(c Case) (Proposal, bool) {
 // Conditions reports whether the conditions of a policy hold now, and returns the figures
 // that it compares. A figure that is not known fulfils no condition.
 func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
+	list, there := evaluate(view, p)
+	return list, cluster.IsTrue(there)
+}
+
+// evaluate is like Conditions, but its result is unknown if it depends on an unknown figure.
+func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	f := factsOf(view, view.Verdict.Start)
-	there := problems[p.Trigger](view, &f) != nobody
+	there, complete := problems[p.Trigger](view, &f) != nobody, true
 	list := make([]Figure, 0, len(p.When.All))
 	for _, c := range p.When.All {
 		value, member := figures[c.Figure](view)
 		list = append(list, Figure{Comparison: c, Value: value, Member: member})
-		there = there && value.OK && (c.Below && value.V < c.Limit || !c.Below && value.V > c.Limit)
+		if v, known := value.Get(); known {
+			there = there && (c.Below && v < c.Limit || !c.Below && v > c.Limit)
+		} else {
+			complete = false
+		}
 	}
-	return list, there
+
+	if there && !complete {
+		return list, cluster.Opt[bool]{}
+	}
+	return list, cluster.Known(there)
 }
 
 // factsOf returns the facts from which operations are planned.

@@ -21,10 +21,10 @@ type Figure struct {
 // String formats the figure for people.
 func (f Figure) String() string {
 	value := "unknown"
-	if f.Value.OK {
-		value = fmt.Sprintf("%.2f", f.Value.V)
+	if v, known := f.Value.Get(); known {
+		value = fmt.Sprintf("%.2f", v)
 		if f.Figure == "wal_fsync" {
-			value = time.Duration(f.Value.V * float64(time.Second)).Round(time.Millisecond).String()
+			value = time.Duration(v * float64(time.Second)).Round(time.Millisecond).String()
 		}
 	}
 	return f.Figure + " is " + value + " (" + f.Comparison.String() + ")"
@@ -33,10 +33,12 @@ func (f Figure) String() string {
 // figures has the function for each of config.Figures. It returns the highest value of any
 // member, with its label.
 var figures = map[string]func(*fleet.View) (cluster.Opt[float64], string){
-	"database": ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.V, st.DBSize.OK }),
-	"in_use":   ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.V, st.DBInUse.OK }),
+	"database": ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
+	"in_use":   ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
 	"reclaimable": ofQuota(func(st *cluster.Status) (int64, bool) {
-		return st.DBSize.V - st.DBInUse.V, st.DBSize.OK && st.DBInUse.OK
+		size, sizeKnown := st.DBSize.Get()
+		used, usedKnown := st.DBInUse.Get()
+		return size - used, sizeKnown && usedKnown
 	}),
 	"wal_fsync": func(view *fleet.View) (cluster.Opt[float64], string) {
 		label, leader := "", view.Verdict.Leader.Leader
@@ -56,7 +58,7 @@ func ofQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fleet.View
 			if m.Status == nil || !known || quota.Bytes <= 0 || math.IsInf(quota.Bytes, 1) {
 				continue
 			}
-			if bytes, ok := size(m.Status); ok && (!most.OK || float64(bytes)/quota.Bytes > most.V) {
+			if bytes, ok := size(m.Status); ok && float64(bytes)/quota.Bytes > most.Or(math.Inf(-1)) {
 				most, member = cluster.Known(float64(bytes)/quota.Bytes), m.Label
 			}
 		}

@@ -28,15 +28,15 @@ func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
 	if troubles := f.Troubles(); len(troubles) > 0 { // also while members are being added
 		hold("not every member is healthy: " + troubles[0])
 	}
-	if t := c.View.Verdict.FailureTolerance; !t.OK || t.V < 1 {
+	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
 		hold("the cluster cannot lose a member")
 	}
-	if since := c.View.Track.LeaderSince; since.OK && c.Now.Sub(since.V) < calm {
+	if since, changed := c.View.Track.LeaderSince.Get(); changed && c.Now.Sub(since) < calm {
 		hold("the leader changed less than " + calm.String() + " ago")
 	}
 	hold(upgrading(c.View.Verdict.Members))
 	hold(backingUp(f))
-	if c.View.Hash != nil && c.View.Hash.Mismatch.V {
+	if c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) { // Comparisons are optional.
 		hold("the members have different data")
 	}
 	if a.defragments {
@@ -51,11 +51,17 @@ func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
 	return list
 }
 
-// backingUp returns from which member a backup is being taken, or "".
+// backingUp returns from which member a backup is being taken, or may be; "" if from none.
 func backingUp(f *ops.Facts) string {
 	for _, m := range f.Members {
-		if f.Digests[m.ID].Value(cluster.DigestActiveSnapshots).V > 0 {
+		d, read := f.Digests[m.ID]
+		active, counted := d.Value(cluster.DigestActiveSnapshots).Get()
+		switch {
+		case counted && active > 0:
 			return "a backup is being taken from " + m.Label
+		case counted, m.Status == nil: // A member that does not answer is a reason of its own.
+		case !read || d.Truncated: // Complete metrics lack the counter only until the first backup.
+			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
 		}
 	}
 	return ""
@@ -85,7 +91,7 @@ func upgrading(members []cluster.Member) string {
 		if version != "" && st.Version != version {
 			return "the members run different versions"
 		}
-		if st.DowngradeEnabled.V {
+		if cluster.IsTrue(st.DowngradeEnabled) { // Members before 3.6 do not report it.
 			return "a downgrade is under way"
 		}
 		version = st.Version
@@ -102,10 +108,13 @@ func unproven(c *Case) string {
 	case !b.OK:
 		return "the backups cannot be read, and this cannot be undone"
 	}
-	for _, limit := range c.View.Thresholds {
-		if oldest := time.Duration(limit.Value * float64(time.Second)); limit.Name == config.ThresholdSnapshotMaxAge && c.Now.Sub(b.Proven) > oldest {
-			return fmt.Sprintf("no backup of the last %s has passed a test restore, and this cannot be undone", oldest)
-		}
+
+	i := slices.IndexFunc(c.View.Thresholds, func(t config.Threshold) bool { return t.Name == config.ThresholdSnapshotMaxAge })
+	if i < 0 {
+		return "it is unknown how old a backup may be, and this cannot be undone"
+	}
+	if oldest := time.Duration(c.View.Thresholds[i].Value * float64(time.Second)); c.Now.Sub(b.Proven) > oldest {
+		return fmt.Sprintf("no backup of the last %s has passed a test restore, and this cannot be undone", oldest)
 	}
 	return ""
 }

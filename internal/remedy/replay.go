@@ -66,8 +66,8 @@ func (r *Replay) view(p store.Point) fleet.View {
 		Track: cluster.Track{LeaderSince: r.since}, Backups: r.backups(p.At),
 	}
 	v, quorum := &view.Verdict, p.Is(store.Confirmed)
-	v.Cluster, v.Start, v.Up, v.HasQuorum, v.HasLeader = r.Now.Verdict.Cluster, p.At, p.Is(store.Up).V, quorum, quorum
-	v.MembershipStale = cluster.Known(!quorum.V)
+	v.Cluster, v.Start, v.Up, v.HasQuorum, v.HasLeader = r.Now.Verdict.Cluster, p.At, cluster.IsTrue(p.Is(store.Up)), quorum, quorum
+	v.MembershipStale = cluster.Known(!cluster.IsTrue(quorum))
 	voters, serving := 0, 0
 	for _, m := range p.Members {
 		member := r.member(m)
@@ -77,11 +77,11 @@ func (r *Replay) view(p store.Point) fleet.View {
 		if !member.Learner {
 			voters++
 		}
-		if member.Confirmed.V {
+		if cluster.IsTrue(member.Confirmed) {
 			serving++
 		}
-		if fsync := m.Values[store.Fsync]; fsync.OK {
-			view.Disks[m.ID] = cluster.Disk{WALFsync: cluster.Known(float64(fsync.V) / store.Figures[store.Fsync].Scale)}
+		if fsync, known := m.Values[store.Fsync].Get(); known {
+			view.Disks[m.ID] = cluster.Disk{WALFsync: cluster.Known(float64(fsync) / store.Figures[store.Fsync].Scale)}
 		}
 		v.Members = append(v.Members, member)
 		v.List = append(v.List, cluster.ListedMember{ID: m.ID, Name: member.Label, IsLearner: member.Learner})
@@ -103,7 +103,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 func (r *Replay) member(p store.MemberPoint) cluster.Member {
 	m := cluster.Member{
 		ID: p.ID, Label: cmp.Or(r.Labels[p.ID], p.ID.String()), Listed: true, Started: true,
-		Up: p.Is(store.Up), Confirmed: p.Is(store.Confirmed), Lag: cluster.Opt[uint64]{V: uint64(p.Values[store.Lag].V), OK: p.Values[store.Lag].OK},
+		Up: p.Is(store.Up), Confirmed: p.Is(store.Confirmed), Lag: cluster.Map(p.Values[store.Lag], func(n int64) uint64 { return uint64(n) }),
 	}
 	version := ""
 	for _, now := range r.Now.Verdict.Members {

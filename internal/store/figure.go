@@ -36,7 +36,7 @@ var Figures = [NumFigures]struct {
 	Confirmed: {"confirmed", Min, "etcd_monitor_member_confirmed", "etcd_monitor_cluster_has_quorum", 1, 1, func(s source) number { return bit(s.Confirmed) }},
 	Size:      {"size", Max, "etcd_monitor_member_db_size_bytes", "", 1, page, func(s source) number { return s.status.DBSize }},
 	InUse:     {"in_use", Max, "etcd_monitor_member_db_in_use_bytes", "", 1, page, func(s source) number { return s.status.DBInUse }},
-	Lag:       {"lag", Max, "etcd_monitor_member_raft_lag_entries", "", 1, 1, func(s source) number { return number{V: int64(min(s.Lag.V, math.MaxInt64)), OK: s.Lag.OK} }},
+	Lag:       {"lag", Max, "etcd_monitor_member_raft_lag_entries", "", 1, 1, func(s source) number { return cluster.Map(s.Lag, signed) }},
 	RTT:       {"rtt", Max, "etcd_monitor_member_rtt_seconds", "", 1e6, 1, func(s source) number { return number{V: s.status.Took.Microseconds(), OK: s.Status != nil} }},
 	Fsync:     {"fsync", Max, "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", 1e6, 1, func(s source) number { return microseconds(s.disk.WALFsync) }},
 }
@@ -57,14 +57,17 @@ type source struct {
 type number = cluster.Opt[int64]
 
 func bit(o cluster.Opt[bool]) number {
-	if o.V {
-		return number{V: 1, OK: o.OK}
+	if cluster.IsTrue(o) {
+		return cluster.Known[int64](1)
 	}
 	return number{OK: o.OK}
 }
 
+func signed(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
+
 func microseconds(seconds cluster.Opt[float64]) number {
-	return number{V: int64(min(seconds.V*1e6, math.MaxUint32)), OK: seconds.OK && seconds.V >= 0}
+	s, known := seconds.Get()
+	return number{V: int64(min(s*1e6, math.MaxUint32)), OK: known && s >= 0}
 }
 
 // Values has the value of each figure, if it is known.
@@ -72,7 +75,7 @@ type Values [NumFigures]cluster.Opt[int64]
 
 // Is returns whether a figure that is 1 or 0 is 1.
 func (v *Values) Is(f Figure) cluster.Opt[bool] {
-	return cluster.Opt[bool]{V: v[f].V > 0, OK: v[f].OK}
+	return cluster.Map(v[f], func(n int64) bool { return n > 0 })
 }
 
 // packed has each value as a number of grains.
@@ -83,8 +86,8 @@ const unknown = math.MaxUint32 // larger values are stored as unknown-1
 func (v *Values) pack() (p packed) {
 	for f, o := range v {
 		p[f] = unknown
-		if o.OK && o.V >= 0 {
-			p[f] = uint32(min(o.V/Figures[f].grain, unknown-1))
+		if n, known := o.Get(); known && n >= 0 {
+			p[f] = uint32(min(n/Figures[f].grain, unknown-1))
 		}
 	}
 	return p

@@ -112,7 +112,7 @@ func (m *Memory) Record(v cluster.Verdict) []cluster.Change {
 		return changes
 	}
 	m.latest = v
-	if v.MembershipStale.OK && !v.MembershipStale.V {
+	if cluster.IsFalse(v.MembershipStale) {
 		m.forget(v)
 	}
 	return changes
@@ -213,8 +213,8 @@ func (m *Memory) Summary(now time.Time) Summary {
 	defer m.mu.Unlock()
 	s := Summary{Track: m.track, Growth: map[cluster.ID]cluster.Growth{}, Latency: m.latencies(now)}
 	for id, h := range m.seats.held {
-		if g := h.value.growth; g.OK {
-			s.Growth[id] = g.V
+		if g, known := h.value.growth.Get(); known {
+			s.Growth[id] = g
 		}
 	}
 	for label, h := range m.rejected.held {

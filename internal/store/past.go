@@ -22,8 +22,8 @@ func (p *Point) Rows() []Row {
 	for _, m := range p.All() {
 		r := Row{At: p.At, Member: m.ID}
 		for f, v := range m.Values {
-			if v.OK {
-				r.Sums[f] = SumOf(uint64(v.V))
+			if n, known := v.Get(); known {
+				r.Sums[f] = SumOf(uint64(n))
 			}
 		}
 		rows = append(rows, r)

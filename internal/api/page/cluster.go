@@ -93,10 +93,11 @@ type failure struct{ Endpoint, Member, Reason, Text string }
 
 func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event, now time.Time) clusterPage {
 	v := &view.Verdict
+	voters, counted := v.Voters.Get()
 	p := clusterPage{
 		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
 		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
-		ReleasesAsOf: cluster.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: v.Voters.OK && v.Voters.V <= 2,
+		ReleasesAsOf: cluster.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
 	}
 	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
 		p.Likewise, p.Runbook, p.Reasons = reasons[0].Likewise, reasons[0].Runbook, reasons[1:]
@@ -222,7 +223,7 @@ func quorumFact(view *fleet.View) fact {
 		f.Value = number(v.VotersConfirmed) + " of " + number(v.Voters)
 		f.Note = "serving; the quorum is " + number(v.QuorumSize)
 	}
-	if v.HasQuorum.OK && !v.HasQuorum.V {
+	if cluster.IsFalse(v.HasQuorum) {
 		f.State = cluster.Unhealthy
 	}
 	return f
@@ -234,17 +235,17 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	if m := v.Member(v.Leader.Leader); m != nil && m.ID != 0 {
 		f.Value = m.Label
 	}
-	since := view.Track.LeaderSince
+	since, changed := view.Track.LeaderSince.Get()
 	for i := range events { // a stored event may be from before the start
-		if e := &events[i]; !since.OK && e.Type == store.LeaderChanged && v.Term.OK && e.Number("term") == v.Term.V {
-			since = cluster.Known(e.Time)
+		if e := &events[i]; !changed && e.Type == store.LeaderChanged && v.Term == cluster.Known(e.Number("term")) {
+			since, changed = e.Time, true
 		}
 	}
 	switch {
 	case v.Leader.Leader == 0:
 		f.Note = "no confirmed leader"
-	case since.OK:
-		f.Note = "for " + lasting(now.Sub(since.V)) + ", term " + number(v.Term)
+	case changed:
+		f.Note = "for " + lasting(now.Sub(since)) + ", term " + number(v.Term)
 	default:
 		f.Note = "no change since etcd-monitor started, term " + number(v.Term)
 	}
@@ -274,10 +275,10 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 	most, largest := -1.0, int64(-1)
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		if m.Status == nil || !m.Status.DBSize.OK {
+		size, known := m.DBSize().Get()
+		if !known {
 			continue
 		}
-		size := m.Status.DBSize.V
 		quota, ok := view.Quotas[m.ID]
 		if !ok || quota.Bytes <= 0 || math.IsInf(quota.Bytes, 1) {
 			if most < 0 && size > largest {
@@ -364,10 +365,11 @@ func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
 		return r
 	}
 	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), took(m.Status.Took)
-	if !m.Status.DBSize.OK {
+	allocated, known := m.Status.DBSize.Get()
+	if !known {
 		return r
 	}
-	size := float64(m.Status.DBSize.V)
+	size := float64(allocated)
 	r.Size = cluster.Bytes(size)
 	if q, ok := view.Quotas[m.ID]; ok && q.Bytes > 0 && !math.IsInf(q.Bytes, 1) {
 		r.Space = databaseState(view.Health, m.Label)
@@ -401,7 +403,7 @@ func saysOf(m *cluster.Member, v *cluster.Verdict) string {
 	switch {
 	case !m.Started:
 		return "never started"
-	case m.Partition.V:
+	case cluster.IsTrue(m.Partition):
 		return "cut off from its peers"
 	case m.Status != nil && m.Learner:
 		return "responding"
@@ -411,7 +413,7 @@ func saysOf(m *cluster.Member, v *cluster.Verdict) string {
 		return "rejects writes"
 	case m.Status != nil && v.CorruptSomewhere():
 		return "data in doubt"
-	case m.Confirmed.V:
+	case cluster.IsTrue(m.Confirmed):
 		return serves
 	}
 	for _, f := range v.Failed {
@@ -424,7 +426,7 @@ func saysOf(m *cluster.Member, v *cluster.Verdict) string {
 		return "responding, but cannot serve"
 	case m.Status != nil:
 		return "responding"
-	case m.Up.OK && !m.Up.V:
+	case cluster.IsFalse(m.Up):
 		return "no answer"
 	}
 	return "unknown"

@@ -49,8 +49,9 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 			Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State, Summary: v.Health.Summary(),
 			More: max(len(v.Health.Reasons)-1, 0),
 		}
-		if v.Verdict.Voters.OK && v.Verdict.VotersConfirmed.OK {
-			row.Members = fmt.Sprintf("%d/%d", v.Verdict.VotersConfirmed.V, v.Verdict.Voters.V)
+		voters, votersKnown := v.Verdict.Voters.Get()
+		if serving, known := v.Verdict.VotersConfirmed.Get(); known && votersKnown {
+			row.Members = fmt.Sprintf("%d/%d", serving, voters)
 		}
 		if v.Health.State == cluster.Healthy {
 			p.Healthy = append(p.Healthy, row)

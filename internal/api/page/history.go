@@ -46,9 +46,9 @@ func trendsOf(points []store.Point) map[cluster.ID]string {
 			if slowest[m.ID] == nil {
 				slowest[m.ID] = new([trendSteps]int64)
 			}
-			if rtt := m.Values[store.RTT]; rtt.OK {
-				slowest[m.ID][step] = max(slowest[m.ID][step], rtt.V, 1)
-				top = max(top, rtt.V)
+			if rtt, known := m.Values[store.RTT].Get(); known {
+				slowest[m.ID][step] = max(slowest[m.ID][step], rtt, 1)
+				top = max(top, rtt)
 			}
 		}
 	}
@@ -135,8 +135,8 @@ func historyOf(view *fleet.View, points []store.Point, events []store.Event, fro
 			place := places[m.ID]
 			h.Answer[place][i], h.Fsync[place][i] = rounded(m.Values[store.RTT], 1000), rounded(m.Values[store.Fsync], 1000)
 			h.Lag[place][i] = rounded(m.Values[store.Lag], 1)
-			if size := m.Values[store.Size]; size.OK && (h.Size[i] == nil || float64(size.V) > *h.Size[i]) {
-				h.Size[i], h.InUse[i] = rounded(size, 1), rounded(m.Values[store.InUse], 1)
+			if size, known := m.Values[store.Size].Get(); known && (h.Size[i] == nil || float64(size) > *h.Size[i]) {
+				h.Size[i], h.InUse[i] = rounded(m.Values[store.Size], 1), rounded(m.Values[store.InUse], 1)
 			}
 		}
 	}
@@ -194,8 +194,5 @@ func outage(p *store.Point) bool {
 
 // rounded returns a value for a chart, in that unit; nil if it is unknown.
 func rounded(v cluster.Opt[int64], unit float64) *float64 {
-	if !v.OK {
-		return nil
-	}
-	return new(math.Round(float64(v.V)/unit*100) / 100)
+	return cluster.Map(v, func(n int64) float64 { return math.Round(float64(n)/unit*100) / 100 }).Ptr()
 }

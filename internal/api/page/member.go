@@ -87,12 +87,12 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 		if st.StorageVersion != "" {
 			g.add("Storage version", cluster.SafeLabel(st.StorageVersion), "")
 		}
-		if st.DowngradeEnabled.V {
+		if cluster.IsTrue(st.DowngradeEnabled) {
 			g.add("Downgrade", "allowed", "the cluster is prepared for a downgrade")
 		}
 	}
-	if start := d.Value(cluster.DigestStartTime); start.OK {
-		at := time.Unix(int64(start.V), 0)
+	if start, known := d.Value(cluster.DigestStartTime).Get(); known {
+		at := time.Unix(int64(start), 0)
 		g.add("Running for", lasting(now.Sub(at)), "since "+clock(at, now))
 	}
 	for _, a := range view.Advertised {
@@ -101,7 +101,7 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 			switch { // it was checked minutes ago
 			case !a.Reachable:
 				note = "not reachable from etcd-monitor"
-			case m.Up.V:
+			case cluster.IsTrue(m.Up):
 				note = "reachable"
 			}
 			g.add("Advertised", cluster.SafeEndpoint(a.URL), note)
@@ -116,13 +116,13 @@ func (g *group) add(name, value, note string) {
 
 func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	g := group{Name: "Database"}
-	if m.Status == nil || !m.Status.DBSize.OK {
+	size, known := m.DBSize().Get()
+	if !known {
 		return g
 	}
-	size := m.Status.DBSize.V
 	g.add("Size", cluster.Bytes(float64(size)), "")
-	if in := m.Status.DBInUse; in.OK {
-		g.add("In use", cluster.Bytes(float64(in.V)), "defragmentation would free "+cluster.Bytes(float64(max(size-in.V, 0))))
+	if used, ok := m.Status.DBInUse.Get(); ok {
+		g.add("In use", cluster.Bytes(float64(used)), "defragmentation would free "+cluster.Bytes(float64(max(size-used, 0))))
 	}
 	switch q, ok := view.Quotas[m.ID]; {
 	case !ok:
@@ -153,8 +153,8 @@ func raftGroup(m *cluster.Member, d cluster.Digest) group {
 
 // value adds a value of the digest, if the member reports it.
 func (g *group) value(d cluster.Digest, name, metric, note string) {
-	if v := d.Value(metric); v.OK {
-		g.add(name, count(v.V), note)
+	if v, known := d.Value(metric).Get(); known {
+		g.add(name, count(v), note)
 	}
 }
 
@@ -164,7 +164,7 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 		g.add("WAL fsync", tookSeconds(disk.WALFsync), "p99 over the last minutes")
 		g.add("Backend commit", tookSeconds(disk.BackendCommit), "p99 over the last minutes")
 	}
-	if v := d.Value(cluster.DigestDefragInflight); v.V > 0 {
+	if v, known := d.Value(cluster.DigestDefragInflight).Get(); known && v > 0 {
 		g.add("Defragmentation", "running", "blocks the member until it is done")
 	}
 	return g
@@ -172,14 +172,15 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 
 func processGroup(d cluster.Digest) group {
 	g := group{Name: "Process"}
-	if v := d.Value(cluster.DigestResidentMemory); v.OK {
-		g.add("Memory", cluster.Bytes(v.V), "resident")
+	if v, known := d.Value(cluster.DigestResidentMemory).Get(); known {
+		g.add("Memory", cluster.Bytes(v), "resident")
 	}
-	if v := d.Value(cluster.DigestCPU); v.OK {
-		g.add("CPU time", lasting(time.Duration(v.V*float64(time.Second))), "since it started")
+	if v, known := d.Value(cluster.DigestCPU).Get(); known {
+		g.add("CPU time", lasting(time.Duration(v*float64(time.Second))), "since it started")
 	}
-	if open, most := d.Value(cluster.DigestOpenFDs), d.Value(cluster.DigestMaxFDs); open.OK && most.OK {
-		g.add("File descriptors", count(open.V), "of "+count(most.V))
+	open, openKnown := d.Value(cluster.DigestOpenFDs).Get()
+	if limit, known := d.Value(cluster.DigestMaxFDs).Get(); known && openKnown {
+		g.add("File descriptors", count(open), "of "+count(limit))
 	}
 	return g
 }
@@ -194,9 +195,15 @@ func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
 	g.value(d, "Slow watchers", cluster.DigestSlowWatchers, "")
 	g.value(d, "Pending events", cluster.DigestPendingEvents, "")
 	g.value(d, "Keys", cluster.DigestKeys, "")
-	if granted, revoked, expired := d.Value(cluster.DigestLeasesGranted), d.Value(cluster.DigestLeasesRevoked), d.Value(cluster.DigestLeasesExpired); granted.OK {
-		g.add("Leases granted", count(granted.V), count(revoked.V)+" revoked, "+count(expired.V)+" expired")
+
+	var ended []string
+	if n, known := d.Value(cluster.DigestLeasesRevoked).Get(); known {
+		ended = append(ended, count(n)+" revoked")
 	}
+	if n, known := d.Value(cluster.DigestLeasesExpired).Get(); known {
+		ended = append(ended, count(n)+" expired")
+	}
+	g.value(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(ended, ", "))
 	return g
 }
 

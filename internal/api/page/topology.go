@@ -54,7 +54,7 @@ func topologyOf(view *fleet.View) topology {
 		x, y := place(i, len(members))
 		n := node{
 			X: x, Y: y, Name: m.Label, Short: shorten(m.Label), State: view.Health.Members[m.Label],
-			Leader: m.ID == v.Leader.Leader, Down: m.Up.OK && !m.Up.V || !m.Started,
+			Leader: m.ID == v.Leader.Leader, Down: cluster.IsFalse(m.Up) || !m.Started,
 		}
 		n.Note = noteOf(m, n.Leader)
 		n.NameY = nameY(y, n.Note != "")
@@ -67,18 +67,18 @@ func topologyOf(view *fleet.View) topology {
 	for i := range members {
 		if leader < 0 {
 			for j := range i { // without a leader, show which members cannot reach each other
-				if members[i].Partition.V && members[j].Partition.V {
+				if cluster.IsTrue(members[i].Partition) && cluster.IsTrue(members[j].Partition) {
 					t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[j], true, ""))
 				}
 			}
 			continue
 		}
 		m, to := &members[i], &members[leader]
-		if i == leader || !m.Up.V || !m.Confirmed.OK && !m.Learner {
+		if i == leader || !cluster.IsTrue(m.Up) || !m.Confirmed.OK && !m.Learner {
 			continue
 		}
 		trip := cmp.Or(trips[pair{to.ID, m.ID}], trips[pair{m.ID, to.ID}])
-		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], !m.Confirmed.V && !m.Learner, trip))
+		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], cluster.IsFalse(m.Confirmed) && !m.Learner, trip))
 	}
 	t.Text = inSentences(t.Nodes)
 	return t
@@ -122,15 +122,15 @@ func noteOf(m *cluster.Member, leader bool) string {
 	switch {
 	case !m.Started:
 		return "never started"
-	case m.Up.OK && !m.Up.V:
+	case cluster.IsFalse(m.Up):
 		return "no answer"
-	case m.Partition.V:
+	case cluster.IsTrue(m.Partition):
 		return "cut off"
 	case leader:
 		return "leader"
 	case m.Learner:
 		return "learner"
-	case m.HasLeader.OK && !m.HasLeader.V:
+	case cluster.IsFalse(m.HasLeader):
 		return "sees no leader"
 	case !m.Up.OK:
 		return "unknown"

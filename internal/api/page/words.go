@@ -30,10 +30,11 @@ func took(d time.Duration) string {
 
 // tookSeconds is took for a value in seconds that may be unknown.
 func tookSeconds(s cluster.Opt[float64]) string {
-	if !s.OK {
+	seconds, known := s.Get()
+	if !known {
 		return unknown
 	}
-	return took(time.Duration(s.V * float64(time.Second)))
+	return took(time.Duration(seconds * float64(time.Second)))
 }
 
 // lasting formats a duration with the precision that people use in speech.
@@ -89,10 +90,11 @@ func count(n float64) string {
 }
 
 func number[T int | int64 | uint64](o cluster.Opt[T]) string {
-	if !o.OK {
+	n, known := o.Get()
+	if !known {
 		return unknown
 	}
-	return count(float64(o.V))
+	return count(float64(n))
 }
 
 // list joins words with commas and "and".

@@ -64,7 +64,8 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 	}
 
 	r, err := o.each(ctx, func(s source) (backup.Record, error) {
-		if err := room(filepath.Dir(file), s.status.DBSize.V, o.MinFree); err != nil {
+		size := s.status.DBSize.Or(0) // The room is checked again while the file is written.
+		if err := room(filepath.Dir(file), size, o.MinFree); err != nil {
 			return backup.Record{}, writeError{err}
 		}
 		part, err := backup.NewPart(file)
@@ -168,7 +169,7 @@ func (s source) compare(ctx context.Context, notice func(string)) {
 func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
 	r := backup.Record{
 		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
-		Doubt: s.doubt, TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.V),
+		Doubt: s.doubt, TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.Or(s.revision)),
 	}
 	d := newDigest()
 	err := s.download(ctx, io.MultiWriter(w, d))

@@ -72,7 +72,8 @@ func ask(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
 		conn.Close()
 		return source{}, fmt.Errorf("%s: %s", url, failure.Text)
 	}
-	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: r.Revision.V}, nil
+	revision := r.Revision.Or(0) // A member that confirmed no revision sets no minimum for its backup.
+	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: revision}, nil
 }
 
 // better sorts members whose data is least in doubt first, then those that see a
@@ -92,7 +93,7 @@ func better(a, b source) int {
 		cmp.Compare(a.suspicion, b.suspicion),
 		falseFirst(!a.confirmed, !b.confirmed),
 		falseFirst(a.leads(), b.leads()),
-		cmp.Compare(b.status.Applied.V, a.status.Applied.V),
+		cmp.Compare(b.status.Applied.Or(0), a.status.Applied.Or(0)), // An unknown index comes last.
 	)
 }
 

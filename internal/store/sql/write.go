@@ -176,13 +176,13 @@ func unlessKnown() string {
 func (h *History) valuesOf(m *moment) []any {
 	row := []any{h.ids[m.member], m.at}
 	for i, v := range m.values {
-		switch {
-		case !v.OK:
+		switch n, known := v.Get(); {
+		case !known:
 			row = append(row, nil)
 		case store.Figures[i].Scale > 1:
-			row = append(row, min(v.V, maxLatency))
+			row = append(row, min(n, maxLatency))
 		default:
-			row = append(row, v.V)
+			row = append(row, n)
 		}
 	}
 	return row
