@@ -1,0 +1,29 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestDefectsBeginAndEnd(t *testing.T) {
+	for _, c := range []struct {
+		text             string
+		affected, spared []Release
+	}{
+		{"lose events", []Release{{3, 4, 30}, {3, 5, 12}}, []Release{{3, 4, 31}, {3, 5, 13}, {3, 6, 0}}},
+		{"PrevKv", []Release{{3, 4, 43}, {3, 5, 29}, {3, 6, 10}}, []Release{{3, 4, 44}, {3, 5, 30}, {3, 6, 11}, {3, 7, 0}}},
+		{"was paused", []Release{{3, 4, 20}, {3, 5, 0}}, []Release{{3, 4, 19}, {3, 4, 42}}},
+	} {
+		i := slices.IndexFunc(Defects, func(d Defect) bool { return strings.Contains(d.Text, c.text) })
+		if i < 0 {
+			t.Fatalf("no defect says %q", c.text)
+		}
+
+		for _, r := range slices.Concat(c.affected, c.spared) {
+			if got, want := Defects[i].FixedIn(r).OK, slices.Contains(c.affected, r); got != want {
+				t.Errorf("%q in %s: %t, want %t", c.text, r, got, want)
+			}
+		}
+	}
+}
