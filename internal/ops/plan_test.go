@@ -259,7 +259,8 @@ func TestStandstill(t *testing.T) {
 	for sum, want := range map[float64]string{3: "1.5 s, the mean of 2 earlier runs", 0.2: "4.0 s, by its size"} {
 		f := healthy(3)
 		f.Digests[2] = cluster.Digest{Histograms: []cluster.DigestHistogram{{Name: "defrag_duration_seconds", Count: 2, Sum: sum}}}
-		still, basis := f.standstill(f.Member(2))
+		db, _ := databaseOf(f.Member(2))
+		still, basis := f.standstill(2, db)
 		if got := seconds(still) + ", " + basis; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
