@@ -52,7 +52,7 @@ func learner(id cluster.ID) change {
 		m := f.Member(id)
 		m.Learner, m.Confirmed = true, cluster.Opt[bool]{}
 		f.Voters.V--
-		f.Learners.V++
+		f.Learners = cluster.Known(f.Learners.V + 1)
 		f.QuorumSize.V = cluster.QuorumSize(f.Voters.V)
 	}
 }
