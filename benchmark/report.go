@@ -108,7 +108,7 @@ func (c Config) settings() Settings {
 	switch c.Type {
 	case Mixed:
 		s.ReadRatio, s.Serializable = c.ReadRatio, c.Serializable
-	case Read:
+	case Read, CAS:
 		s.Serializable = c.Serializable
 	case Ranges:
 		s.RangeSize, s.Serializable, s.CountOnly = c.RangeSize, c.Serializable, c.CountOnly

@@ -76,9 +76,11 @@ var groupKeys = strings.Fields(`name interval limit query_offset labels rules pa
 // names checks the keys and names of the groups.
 func (c *ruleChecker) names(s ruleSet) {
 	names := map[string]bool{}
+	c.shaped(s.groups, s.path, yaml.SequenceNode, "a list of groups")
 	for i, g := range items(s.groups) {
 		at := at(s.path, i)
 		c.only(g, at, groupKeys...)
+		c.shaped(get(g, "rules"), at+".rules", yaml.SequenceNode, "a list of rules")
 		switch name := text(g, "name"); {
 		case name == "":
 			c.fail(g, at+".name", "is missing")
@@ -87,6 +89,17 @@ func (c *ruleChecker) names(s ruleSet) {
 		default:
 			names[name] = true
 		}
+	}
+}
+
+// shaped reports a value of another kind, whose content would otherwise go unchecked. It may be
+// missing or empty.
+func (c *ruleChecker) shaped(n *yaml.Node, path string, kind yaml.Kind, what string) {
+	for n != nil && n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	if n != nil && n.Kind != kind && n.Tag != "!!null" {
+		c.fail(n, path, "must be %s", what)
 	}
 }
 
@@ -122,6 +135,9 @@ var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`
 
 func (c *ruleChecker) rule(r *yaml.Node, path string) {
 	c.only(r, path, "alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations", "debug", "update_entries_limit")
+	for _, key := range []string{"labels", "annotations"} {
+		c.shaped(get(r, key), join(path, key), yaml.MappingNode, "a mapping")
+	}
 	for _, key := range []string{"for", "keep_firing_for"} {
 		if v := get(r, key); v != nil {
 			if _, err := model.ParseDuration(v.Value); err != nil {

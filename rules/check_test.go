@@ -210,6 +210,9 @@ func TestCheckRules(t *testing.T) {
 		{"record: mine:up\n", "record: mine:up\n        alert: Two\n", "must have either alert or record"},
 		{"  - name: mine\n", "  - name: mine\n    rules: []\n  - name: mine\n", `duplicate group "mine"`},
 		{"groups:", "group:", "groups: are missing"},
+		{good, "groups: {a: b}", "groups: must be a list of groups"},
+		{good, "groups: [{name: g, rules: {a: b}}]", "groups[0].rules: must be a list of rules"},
+		{good, "groups: [{name: g, rules: [{record: a, expr: up, labels: [a]}]}]", "labels: must be a mapping"},
 	} {
 		if !strings.Contains(good, c.old) {
 			t.Fatalf("there is no %q", c.old)

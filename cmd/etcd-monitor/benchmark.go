@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -36,10 +37,7 @@ type benchmarkFlags struct {
 	find      findFlags
 }
 
-// addBenchmark adds the command benchmark, with a subcommand for each type of load and one
-// that compares results.
-func addBenchmark(app *kingpin.Application) []verb {
-	cmd := app.Command("benchmark", "Run a benchmark against etcd. It writes keys below a prefix of its own and deletes them afterwards.")
+func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	f := &benchmarkFlags{settings: addSettings(cmd, "etcd", "benchmark"), overrides: addOverrides(cmd)}
 	cmd.Flag("cluster", "Name of the cluster to use. Required if the configuration has several.").NoEnvar().StringVar(&f.cluster)
 	setFlag(cmd, &f.engine, "engine", benchmark.EngineAuto, "Client implementation: h2 is a lightweight client, grpc uses grpc-go. auto uses h2 after checking that it works with the server.",
@@ -49,6 +47,14 @@ func addBenchmark(app *kingpin.Application) []verb {
 	cmd.Flag("quiet", "Do not show progress.").NoEnvar().BoolVar(&f.quiet)
 	f.push.add(cmd)
 	f.find.add(cmd)
+	return f
+}
+
+// addBenchmark adds the command benchmark, with a subcommand for each type of load and one
+// that compares results.
+func addBenchmark(app *kingpin.Application) []verb {
+	cmd := app.Command("benchmark", "Run a benchmark against etcd. It writes keys below a prefix of its own and deletes them afterwards.")
+	f := newBenchmarkFlags(cmd)
 	var verbs []verb
 	for _, t := range []struct{ name, help string }{
 		{benchmark.Write, "Benchmark writes, to sequential or random keys."},
@@ -70,7 +76,7 @@ func addBenchmark(app *kingpin.Application) []verb {
 	verbs = append(verbs, verb{sub.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
 		return f.run(ctx, "", stdout, stderr)
 	}})
-	return append(verbs, addCompare(cmd))
+	return append(verbs, addCompare(cmd, &f.settings.input))
 }
 
 // config combines the flags with the configuration.
@@ -105,9 +111,13 @@ func pick(clusters []config.Cluster, name string) (config.Cluster, error) {
 }
 
 func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io.Writer) error {
-	file, _, err := f.settings.load(ctx)
+	f.settings.warn(stderr,
+		idle{true, "benchmark-enabled benchmark-interval", "only serve runs benchmarks on a schedule"},
+		idle{true, "member-metrics", "a benchmark always tries to read the members' own metrics"},
+	)
+	file, err := f.settings.use(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)
 	if err != nil {
-		return blame(err)
+		return err
 	}
 	c, err := f.config(file, kind)
 	if err != nil {
@@ -117,6 +127,8 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	if err := f.push.check(gateway); err != nil {
 		return usageError{err}
 	}
+	f.settings.warn(stderr, slices.Concat(f.push.idle(gateway), f.idle(c, file.Benchmark()))...)
+	f.settings.warnOfKeys(stderr, file, "benchmark.default")
 	if f.push.delete {
 		return gateway.Delete(ctx, c.Cluster.Name, c.Type)
 	}

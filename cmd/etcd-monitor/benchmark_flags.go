@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // override is a flag that overrides the configuration of a benchmark, if it is given.
@@ -89,6 +91,32 @@ func applyOverrides(all []*override, c *benchmark.Config) error {
 		}
 	}
 	return nil
+}
+
+// idle returns the flags that have no effect on the run c.
+func (f *benchmarkFlags) idle(c benchmark.Config, configured config.Benchmark) []idle {
+	among := func(types ...string) bool { return slices.Contains(types, c.Type) }
+	other := "the type of the benchmark is " + c.Type
+	return []idle{
+		{c.Type != configured.Type, "benchmark-type", other},
+		{!among(benchmark.Mixed), "read-ratio", other},
+		{!among(benchmark.Read, benchmark.Mixed, benchmark.Ranges, benchmark.CAS), "serializable", other},
+		{!among(benchmark.Ranges), "range-size count-only", other},
+		{!among(benchmark.Txns), "txn-ops", other},
+		{!among(benchmark.Watch), "watchers", other},
+		{among(benchmark.Lease), "keys key-space key-size value-size", other},
+		{among(benchmark.Delete), "keys", "each key is deleted once, in order"},
+		{among(benchmark.Delete) && c.Ops > 0 && !f.find.on, "key-space", "there is one key for each operation, unless --duration is given"},
+
+		{!f.find.on, "find-from find-most find-step", "it needs --find-rate"},
+		{f.find.on, "ops benchmark-ops duration rate", "--find-rate chooses the rates, and runs each for --find-step"},
+		{f.find.on, "slo-read-throughput slo-write-throughput", "--find-rate searches for the throughput"},
+
+		{f.settings.has("duration"), "ops benchmark-ops", "--duration replaces it"},
+		{f.settings.has("ops"), "benchmark-ops", "--ops replaces it"},
+		{f.settings.has("endpoint-mode"), "target-leader", "--endpoint-mode replaces it"},
+		{c.Keep, "cleanup-timeout", "--no-cleanup keeps the keys"},
+	}
 }
 
 func profile(s string) (benchmark.SLO, error) {

@@ -89,6 +89,17 @@ func (f *pushFlags) check(g benchmark.Gateway) error {
 	return nil
 }
 
+// idle returns the flags that have no effect with that Pushgateway.
+func (f *pushFlags) idle(g benchmark.Gateway) []idle {
+	return []idle{
+		{g.URL == "", "pushgateway.* !pushgateway.url", "it needs --pushgateway.url or benchmark.pushgateway.url"},
+		{strings.HasPrefix(g.URL, "http://"), "pushgateway.ca-file pushgateway.cert-file pushgateway.key-file pushgateway.insecure-skip-verify", "the URL of the Pushgateway is http"},
+		{g.InsecureSkipVerify, "pushgateway.ca-file", "the certificate of the Pushgateway is not verified"},
+		{g.Username == "", "pushgateway.password-file", "it needs --pushgateway.username"},
+		{f.delete, "* !pushgateway.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type", "--pushgateway.delete runs no benchmark"},
+	}
+}
+
 // checkOutput checks before the benchmark that the report can be stored.
 func (f *benchmarkFlags) checkOutput() error {
 	if info, err := os.Stat(f.output); err == nil && info.IsDir() {
@@ -166,7 +177,7 @@ func (p *progress) clear() {
 	}
 }
 
-func addCompare(benchmarkCmd *kingpin.CmdClause) verb {
+func addCompare(benchmarkCmd *kingpin.CmdClause, in *input) verb {
 	cmd := benchmarkCmd.Command("compare", "Compare two results that were measured with the same settings. The exit code is 3 if the second is worse.")
 	var before, after string
 	var allowed float64
@@ -175,7 +186,8 @@ func addCompare(benchmarkCmd *kingpin.CmdClause) verb {
 	cmd.Arg("AFTER", "Result file to compare with it.").Required().StringVar(&after)
 	setFlag(cmd, &allowed, "allowed", "0.05", "Fraction by which a value may get worse.", amount).NoEnvar()
 	cmd.Flag("allow-differences", "Also compare results that were measured with different settings.").NoEnvar().BoolVar(&differ)
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+		in.warn(stderr, idle{true, "* !allowed !allow-differences", "compare only reads two files, and prints text"})
 		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(before) })
 		if err != nil {
 			return err

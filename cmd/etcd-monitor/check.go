@@ -54,6 +54,9 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	f := loaded.File
+	if problems := f.Unusable(); len(problems) > 0 {
+		return problems
+	}
 	for _, w := range append(loaded.Warnings, checkHistory(ctx, f)...) {
 		if w.Key != "" { // otherwise it is about the whole file
 			w.Message = w.Key + ": " + w.Message

@@ -134,7 +134,7 @@ func TestCheckConfigPrint(t *testing.T) {
 	t.Setenv("ETCD_MONITOR_HEALTH_CHECK_INTERVAL", "30s")
 	t.Setenv("ETCD_MONITOR_PROBE_SAMPLES", "") // the same as not set
 	t.Setenv("ETCDCTL_ENDPOINTS", "c:1")       // ignored: the file has endpoints
-	code, out, errs := command(t, "check", "config", "--print", "--health-check-interval=40s", file)
+	code, out, errs := command(t, "check", "config", "--print", "--health-check-interval=40s", "--collector.hash", file)
 	if code != 0 || errs != "" {
 		t.Fatalf("exit %d, %s", code, errs)
 	}

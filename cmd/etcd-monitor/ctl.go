@@ -86,6 +86,7 @@ func ctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // run runs a guarded command, or passes the command on to etcdctl.
 func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	t.stderr = stderr
 	flags, words := leading(args)
 	switch {
 	case len(words) == 0 || slices.Contains(flags, "--help") || slices.Contains(flags, "-h"), len(words) == 1 && words[0] == "help":
@@ -150,6 +151,7 @@ func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, std
 	cmd := app.Command("ctl "+g.name, g.help)
 	run := g.add(cmd, t)
 	global := t.addFlags(cmd)
+	t.record(cmd)
 	line := []string{"ctl " + g.name}
 	literal := false // after --
 	for i, a := range args {
@@ -171,6 +173,9 @@ func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, std
 	if err != nil {
 		return fail(stderr, usageError{suggest(app, err)})
 	}
+
+	t.comment = slices.Contains(scripted, g.name)
+	t.warn(stderr, t.idle(g.name)...)
 	return fail(stderr, run(ctx, stdout, stderr))
 }
 

@@ -67,6 +67,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 		return err
 	}
 	defer unpacked()
+	b.target.warn(stderr, idle{database == file, "work-dir min-free", "the backup is read where it is, as it is on disk and not packed"})
 	if contents.Copied {
 		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabase(file))
 	}

@@ -44,7 +44,7 @@ type batchLine struct {
 	Errors   string   `json:"stderr,omitempty"`
 }
 
-func (b *batch) run(ctx context.Context, stdout, _ io.Writer) error {
+func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	lines, err := textfile.Await(ctx, b.read)
 	if err != nil {
 		return err
@@ -67,6 +67,7 @@ func (b *batch) run(ctx context.Context, stdout, _ io.Writer) error {
 			return fmt.Errorf("standard output: %w", err)
 		}
 		if l.ExitCode == exitOK {
+			l.passWarnings(stderr)
 			continue
 		}
 		failed++
@@ -129,6 +130,15 @@ func (b *batch) read() ([]batchLine, error) {
 		rest = rest[length:]
 	}
 	return lines, nil
+}
+
+// passWarnings prints the warnings of a command that has succeeded, because its result shows only its output.
+func (l batchLine) passWarnings(stderr io.Writer) {
+	for line := range strings.Lines(l.Errors) {
+		if text, is := strings.CutPrefix(strings.TrimPrefix(line, "# "), warningPrefix); is {
+			_, _ = fmt.Fprintf(stderr, "%sline %d: %s", warningPrefix, l.Line, text)
+		}
+	}
 }
 
 func (l batchLine) print(w io.Writer, form string) error {

@@ -42,6 +42,11 @@ func addCensus(cmd *kingpin.CmdClause, t *target) action {
 }
 
 func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	c.target.warn(stderr, withoutCluster(c.file != ""))
+	if c.file != "" && !c.push {
+		c.target.warn(stderr, withoutConfiguration(c.file))
+	}
+
 	var earlier *census.Census
 	if c.since != "" {
 		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.since, maxCensus) })
@@ -152,7 +157,7 @@ func (t *target) pushCensus(ctx context.Context, g benchmark.Gateway, c *census.
 
 // report prints the census of a backup that was just saved, and pushes it if a Pushgateway is
 // configured. In JSON, the record of the backup is the only output.
-func (t *target) report(ctx context.Context, c *census.Census, stdout io.Writer) error {
+func (t *target) report(ctx context.Context, c *census.Census, stdout, stderr io.Writer) error {
 	if t.output != "json" {
 		if _, err := fmt.Fprintln(stdout); err != nil {
 			return err
@@ -162,8 +167,12 @@ func (t *target) report(ctx context.Context, c *census.Census, stdout io.Writer)
 		}
 	}
 	gateway, err := t.censusGateway(ctx)
-	if err != nil || gateway.URL == "" {
+	if err != nil {
 		return err
+	}
+	if gateway.URL == "" {
+		t.warn(stderr, idle{t.output == "json", "census", "-w json prints only the record of the backup, and no Pushgateway is configured"})
+		return nil
 	}
 	return t.pushCensus(ctx, gateway, c)
 }

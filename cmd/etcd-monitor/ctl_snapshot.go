@@ -64,6 +64,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if s.file == "-" && s.census {
 		return usageError{errors.New("--census needs a backup in a file")}
 	}
+	s.target.warn(stderr, s.idle(c)...)
 	var counted *census.Census
 	var failure error
 	if s.census {
@@ -92,7 +93,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if s.census {
 		if counted != nil {
 			counted.Cluster, counted.TakenAt = r.Cluster, r.TakenAt
-			failure = s.target.report(ctx, counted, stdout)
+			failure = s.target.report(ctx, counted, stdout, stderr)
 		}
 		if failure != nil { // the backup is good all the same
 			o.Notice("the census of the backup failed: " + failure.Error())
@@ -102,6 +103,14 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		return exitError{exitUnproven, errors.New("the backup was saved, but could not be verified")}
 	}
 	return nil
+}
+
+// idle returns the flags that have no effect on where the backup of c goes.
+func (s *snapshotSave) idle(c config.Cluster) []idle {
+	return []idle{
+		{s.file == "-", "work-dir min-free no-proof", "a backup on standard output is neither stored nor tested"},
+		{s.unproven && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), "work-dir", "--no-proof skips the test restore"},
+	}
 }
 
 // save saves a backup on disk or in an object store, and removes old ones there with --keep.
@@ -207,6 +216,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) action {
 }
 
 func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) error {
+	s.target.warn(stderr, withoutConfiguration(s.file))
 	r, err := s.plan(ctx, stderr)
 	if err != nil {
 		return err

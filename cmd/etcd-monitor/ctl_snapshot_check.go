@@ -39,6 +39,7 @@ func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) action {
 
 func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error {
 	s.stdout, s.stderr = stdout, stderr
+	s.target.warn(stderr, withoutConfiguration(s.files...))
 
 	var errs []error
 	checked := 0

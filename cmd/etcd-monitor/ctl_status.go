@@ -22,6 +22,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) action {
 	file := cmd.Arg("FILE", "The backup. It can also be in an object store: s3://bucket/name.").Required().String()
 	flags := addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is packed or in an object store. Default: the directory of the backup, or that of temporary files.")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		t.warn(stderr, withoutConfiguration(*file))
 		return flags.read(ctx, *file, stderr, func(_, database string) error {
 			status, err := snapshot.ReadStatus(database)
 			if err != nil {

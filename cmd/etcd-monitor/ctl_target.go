@@ -21,6 +21,8 @@ import (
 // target is the cluster of a ctl command, and the flags that override how to
 // connect to it.
 type target struct {
+	input
+
 	file, name, login string // --config.file, --cluster and --login
 
 	endpoints             []string
@@ -37,6 +39,9 @@ type target struct {
 	output string
 	hex    bool // JSON has the IDs of members in hexadecimal
 
+	replacing bool // a command of etcdctl was given --endpoints
+
+	stderr io.Writer       // for warnings; nil for none
 	stdin  io.Reader       // nil if the command must not read it
 	fixed  *config.Cluster // the cluster of a batch, which replaces the settings above
 	loaded *config.File    // nil until it is needed
@@ -78,6 +83,7 @@ func newTarget(args []string) (*target, []string, error) {
 			if err := flags.GetFlag(name).Model().Value.Set(value); err != nil {
 				return nil, nil, err
 			}
+			t.note(name, value)
 		}
 		args = args[length:]
 	}
@@ -107,10 +113,23 @@ func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, usageError{err}
 	}
+	t.warnOfCluster(file, c)
 	if operator, ok := c.ForOperations(); ok && t.login == loginOperations {
 		c = operator
 	}
 	return c, nil
+}
+
+// warnOfCluster warns about what has no effect in the configuration of the cluster c.
+func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
+	if t.stderr == nil {
+		return
+	}
+	t.warn(t.stderr, idle{t.login == loginOperations && !c.Operations.Enabled, "login", "the cluster has no login for operations"})
+	if len(t.endpoints) == 0 && t.domain == "" && !t.replacing { // other endpoints may need other keys
+		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
+		t.warnOfKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
+	}
 }
 
 // lookupEnv returns an environment variable for the configuration. Without one, the flags
@@ -132,7 +151,10 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	return withEndpoints(ctx, c)
+	if c, err = withEndpoints(ctx, c); err == nil && t.stderr != nil {
+		t.warn(t.stderr, t.idleOn(c)...)
+	}
+	return c, err
 }
 
 // withEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.

@@ -261,7 +261,7 @@ func statusOf(t *testing.T, file string, ctl func(stdin string, args ...string) 
 	t.Helper()
 	for _, form := range []string{"simple", "table", "json", "fields"} {
 		want := runAs(t, os.Environ(), "", "etcdutl", "snapshot", "status", file, "-w", form)
-		if got := ctl("", "snapshot", "status", file, "-w", form); got != want || want.code != 0 || want.out == "" {
+		if got := runAs(t, os.Environ(), "", "etcd-monitor", "ctl", "snapshot", "status", file, "-w", form); got != want || want.code != 0 || want.out == "" {
 			t.Errorf("-w %s: %+v\netcdutl: %+v", form, got, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -56,10 +57,11 @@ func addDiagnose(a *kingpin.Application) verb {
 	return verb{cmd.FullCommand(), f.run}
 }
 
-func (f *diagnoseFlags) run(ctx context.Context, stdout, _ io.Writer) error {
-	file, _, err := f.settings.load(ctx)
+func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
+	f.settings.warn(stderr, unjudged()...)
+	file, err := f.settings.use(ctx, stderr, clusterSections...)
 	if err != nil {
-		return blame(err)
+		return err
 	}
 	watched, err := watch(file, f.cluster, f.duration/2)
 	if err != nil {
@@ -85,6 +87,14 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, _ io.Writer) error {
 		return fmt.Errorf("standard output: %w", err)
 	}
 	return verdictOf(reports)
+}
+
+// unjudged returns the thresholds that a report about a few seconds does not compare with.
+func unjudged() []idle {
+	return []idle{
+		{true, strings.Join(config.RuleFlags(), " "), "only the alerting rules use this threshold, which get it from serve"},
+		{true, "threshold.snapshot-max-age-seconds", "only the alerting rules and the remedies of serve use this threshold"},
+	}
 }
 
 // compareData compares the members' data, for all clusters in parallel. It returns the

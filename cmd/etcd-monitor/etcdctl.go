@@ -56,11 +56,12 @@ func (t *target) passOn(ctx context.Context, args []string, stdout, stderr io.Wr
 	if t.unconfigured(environ) {
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
+	t.replacing = slices.Contains(flags, "endpoints")
 	c, err := t.configured(ctx)
 	if err != nil {
 		return fail(stderr, err)
 	}
-	if !slices.Contains(flags, "endpoints") {
+	if !t.replacing {
 		if c, err = withEndpoints(ctx, c); err != nil {
 			return fail(stderr, err)
 		}

@@ -24,11 +24,11 @@ func addHistory(app *kingpin.Application) []verb {
 	to := addSettings(take, "storage")
 	file := take.Arg("file", "File to import; - for standard input.").Default("-").String()
 	return []verb{
-		{export.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-			return withHistory(ctx, from, true, func(h *sql.History, _ *config.File) error { return h.Export(ctx, stdout, sql.Format(*format)) })
+		{export.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+			return withHistory(ctx, from, true, stderr, func(h *sql.History, _ *config.File) error { return h.Export(ctx, stdout, sql.Format(*format)) })
 		}},
-		{take.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-			return withHistory(ctx, to, false, func(h *sql.History, _ *config.File) error {
+		{take.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+			return withHistory(ctx, to, false, stderr, func(h *sql.History, _ *config.File) error {
 				from := os.Stdin
 				if *file != "-" {
 					var err error
@@ -52,10 +52,11 @@ func addHistory(app *kingpin.Application) []verb {
 var errNoStorage = errors.New("no database is configured: use --storage.path, or --config.file with a section storage")
 
 // withHistory opens the configured database. A file is created unless it must exist.
-func withHistory(ctx context.Context, s *settings, exists bool, do func(*sql.History, *config.File) error) error {
-	c, _, err := s.load(ctx)
+func withHistory(ctx context.Context, s *settings, exists bool, stderr io.Writer, do func(*sql.History, *config.File) error) error {
+	s.warn(stderr, idle{true, "storage.prometheus-url", "this command uses only the database"})
+	c, err := s.use(ctx, stderr, "storage")
 	if err != nil {
-		return blame(err)
+		return err
 	}
 	storage := c.Storage()
 	if !storage.Writes() {

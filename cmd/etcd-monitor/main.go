@@ -35,7 +35,13 @@ func main() {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		completeVersion(info)
 	}
-	os.Exit(run(os.Args[1:], onScreen(os.Stdout), onScreen(os.Stderr)))
+
+	stderr := onScreen(os.Stderr)
+	if !slices.Contains(os.Args, "--completion-bash") {
+		// A comment, because the output of some commands is passed to a shell.
+		(&input{comment: slices.Contains(os.Args, "ctl")}).print(stderr, unknownVariables(os.Environ()))
+	}
+	os.Exit(run(os.Args[1:], onScreen(os.Stdout), stderr))
 }
 
 // run is the whole program. The first interrupt shuts it down gracefully, the second kills

@@ -39,15 +39,17 @@ func addRemediesReset(remedies *kingpin.CmdClause) verb {
 		"Forget the last remedies of a cluster, so that policies which have failed too often can act again. Repair the cluster first.")
 	s := addSettings(cmd, "etcd")
 	name := cmd.Flag("cluster", "Name of the cluster, if the configuration has several.").NoEnvar().String()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-		file, _, err := s.load(ctx)
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+		s.warn(stderr, idle{true, "db-quota-bytes metrics-urls member-metrics", "this command only deletes a key"})
+		file, err := s.use(ctx, stderr, clusterSections...)
 		if err != nil {
-			return blame(err)
+			return err
 		}
 		c, err := (&target{loaded: file, name: *name, login: loginOperations}).configured(ctx)
 		if err != nil {
 			return err
 		}
+		s.warn(stderr, idle{c.Operations.Enabled, "cert key username password-file", "the login for operations in the configuration replaces it"})
 		if c, err = withEndpoints(ctx, c); err != nil {
 			return err
 		}
@@ -72,8 +74,11 @@ func addRemediesTest(remedies *kingpin.CmdClause) verb {
 	cmd.Flag("cluster", "Only this cluster.").NoEnvar().StringVar(&r.cluster)
 	setFlag(cmd, &r.from, "from", "7d", "Begin at this time, such as 2026-01-31T12:00:00Z, or this long ago.", moment).NoEnvar()
 	setFlag(cmd, &r.to, "to", "0s", "End at this time, or this long ago.", moment).NoEnvar()
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
-		return withHistory(ctx, r.settings, true, func(h *sql.History, c *config.File) error { return r.run(ctx, h, c, stdout) })
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+		return withHistory(ctx, r.settings, true, stderr, func(h *sql.History, c *config.File) error {
+			r.settings.warnOfKeys(stderr, c, clusterSections...)
+			return r.run(ctx, h, c, stdout)
+		})
 	}}
 }
 

@@ -12,9 +12,18 @@ func addRender(app *kingpin.Application) []verb {
 	cmd := app.Command("render", "Print the bundled files for Prometheus, Alertmanager and Grafana.")
 	runbooks := cmd.Flag("runbook-base-url", "Base URL for links to runbooks, for sites without internet access.").
 		NoEnvar().PlaceHolder("URL").String()
+
+	var in input
+	in.record(cmd)
+	unlinked := func(v verb) verb {
+		return verb{v.name, func(ctx context.Context, stdout, stderr io.Writer) error {
+			in.warn(stderr, idle{true, "runbook-base-url", "only rules and dashboards have the links to runbooks"})
+			return v.run(ctx, stdout, stderr)
+		}}
+	}
 	return []verb{
 		addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks), addRenderDashboards(cmd, runbooks),
-		addRenderAlertmanager(cmd), addRenderTemplates(cmd), addRenderRunbook(cmd),
+		unlinked(addRenderAlertmanager(cmd)), unlinked(addRenderTemplates(cmd)), unlinked(addRenderRunbook(cmd)),
 	}
 }
 

@@ -39,9 +39,9 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if r.secretsDir != "" && !filepath.IsAbs(r.secretsDir) {
 		return usageError{fmt.Errorf("--secrets-dir: %s is not an absolute path", r.secretsDir)}
 	}
-	c, _, err := r.settings.load(ctx)
+	c, err := r.settings.use(ctx, stderr, "alerts", "alertmanager")
 	if err != nil {
-		return blame(err)
+		return err
 	}
 	o := rules.DeliveryOptions{SecretsDir: r.secretsDir}
 	if o.SecretsDir == "" && r.out != "" {

@@ -48,6 +48,7 @@ func addServe(a *kingpin.Application) verb {
 func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 	f := &serveFlags{collectors: map[string]*bool{}}
 	f.settings = addSettings(cmd)
+	f.settings.collectors = f.collectorSwitches
 	setFlag(cmd, &f.poll, "config.poll-interval", "0s", "How often to check the configuration file for changes, and reload it if it has changed; 0s to reload only on SIGHUP and POST /-/reload.", orZero(duration(time.Second)))
 	f.web = kingpinflag.AddFlags(cmd, defaultListen)
 	cmd.GetFlag("web.listen-address").IsSetByUser(&f.listen)
@@ -62,6 +63,7 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 
 func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if f.benchmark {
+		f.settings.warn(stderr, idle{true, "* !run-benchmark !config.file !benchmark-type !benchmark-ops !" + strings.Join(clusterFlags(), " !"), "--run-benchmark does not serve"})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
 	// Do this early: an unhandled SIGHUP would terminate the process.
@@ -157,7 +159,37 @@ func (f *serveFlags) load(ctx context.Context) (app.Configuration, error) {
 	if err != nil {
 		return app.Configuration{}, err
 	}
+	warnings = append(warnings, f.ignored(file)...)
 	return app.Configuration{Settings: app.SettingsOf(file, f.collectorSwitches()), File: file, Warnings: warnings}, nil
+}
+
+// ignored returns warnings about the input without an effect that the table of keys does not know.
+func (f *serveFlags) ignored(c *config.File) []config.Warning {
+	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
+	list := f.settings.ignored(
+		idle{f.settings.file == "" && f.poll > 0, "config.poll-interval", "it needs --config.file"},
+		idle{systemd, "web.listen-address api-host api-port", "--web.systemd-socket replaces it"},
+		idle{!c.Benchmark().Enabled && !c.API().Admin, "benchmark-type benchmark-ops", "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
+		// The exceptions also decide what is measured, for the page and the API, or are keys.
+		idle{!c.Export(), "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", "features.prometheus_export is false"},
+	)
+
+	const variable = "ETCD_MONITOR_WEB_LISTEN_ADDRESS"
+	if _, source := c.ListenAddress(); os.Getenv(variable) != "" && !f.listen && source != config.Default {
+		list = append(list, noEffect(config.Origin{Source: config.Environment, Name: variable}, "api.host and api.port replace it; use --web.listen-address"))
+	}
+	return list
+}
+
+// clusterFlags returns the flags that say which cluster to reach, and how.
+func clusterFlags() []string {
+	var names []string
+	for _, f := range config.Flags() {
+		if strings.HasPrefix(f.Key, "etcd.") {
+			names = append(names, f.Name)
+		}
+	}
+	return names
 }
 
 // collectorSwitches says which collectors the flags enable and disable.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -16,8 +17,12 @@ import (
 // settings holds the configuration file and the flags that override its keys. The values are
 // parsed in internal/config, together with the file.
 type settings struct {
+	input
+
 	file  string // "" for none
 	flags []*keyFlag
+	// collectors returns which collectors are on; nil for commands that have none.
+	collectors func() map[string]bool
 }
 
 // keyFlag is the flag of one key.
@@ -30,6 +35,7 @@ type keyFlag struct {
 // sections are given, only the flags of the keys in these sections.
 func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	s := &settings{}
+	s.record(cmd)
 	cmd.Flag("config.file", "Configuration file. Flags and ETCD_MONITOR_* variables override its settings.").
 		PlaceHolder("FILE").StringVar(&s.file)
 	for _, k := range config.Flags() {
@@ -56,7 +62,24 @@ func (s *settings) load(ctx context.Context) (*config.File, []config.Warning, er
 			o.Flags[f.Name] = f.text
 		}
 	}
+	if s.collectors != nil {
+		o.Collectors = s.collectors()
+	}
 	return loadConfig(ctx, s.file, o)
+}
+
+// clusterSections are the sections that say which clusters there are.
+var clusterSections = []string{"etcd", "clusters"}
+
+// use loads the configuration for a command that uses these sections, and warns about what has no
+// effect in them.
+func (s *settings) use(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
+	file, _, err := s.load(ctx)
+	if err != nil {
+		return nil, blame(err)
+	}
+	s.warnOfKeys(stderr, file, sections...)
+	return file, nil
 }
 
 // loadConfig is config.Load, which ends with ctx even if the file is a pipe to which nobody

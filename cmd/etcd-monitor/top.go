@@ -15,13 +15,14 @@ import (
 func addTop(a *kingpin.Application) verb {
 	cmd := a.Command("top", "Show live cluster health in the terminal, worst first, with details for each cluster and member. This does not write to etcd.")
 	s := addSettings(cmd, "etcd", "monitoring.thresholds")
-	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, _ io.Writer) error {
+	return verb{cmd.FullCommand(), func(ctx context.Context, stdout, stderr io.Writer) error {
+		s.warn(stderr, unjudged()...)
 		if !terminal(stdout) {
 			return errors.New("top needs a terminal: use diagnose to print a report")
 		}
-		file, _, err := s.load(ctx)
+		file, err := s.use(ctx, stderr, clusterSections...)
 		if err != nil {
-			return blame(err)
+			return err
 		}
 		watched, err := watch(file, "", 5*time.Second)
 		if err != nil {

@@ -167,7 +167,7 @@ func (d *document) slackApp() {
 	}
 	for _, name := range []string{"channel", "username", "icon_emoji"} {
 		if path := "alerts.slack." + name; d.given(path) {
-			d.warn(d.settings[path].origin, path, "Slack ignores it if the webhook belongs to an app: create the webhook for the right channel, and set name and icon in the app")
+			d.ignore(d.settings[path].origin, path, "Slack ignores it if the webhook belongs to an app: create the webhook for the right channel, and set name and icon in the app")
 		}
 	}
 }

@@ -1,6 +1,11 @@
 package config
 
-import "time"
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
 
 // API configures the API.
 type API struct {
@@ -34,6 +39,23 @@ func (f *File) API() API {
 		a.CORS = decode[CORS](d, "api.cors")
 	}
 	return a
+}
+
+// allowedOrigins finds origins that no browser sends, and that therefore allow nobody. The header
+// Origin has a scheme and a host in lower case, and a port unless it is that of the scheme (RFC 6454).
+func (d *document) allowedOrigins() {
+	const path = "api.cors.allowed_origins"
+	for i, origin := range get[[]string](d, path) {
+		if origin == "*" || origin == "null" || !get[bool](d, "api.cors.enabled") {
+			continue
+		}
+		u, err := url.Parse(origin)
+		if err != nil || u.Host == "" || origin != strings.ToLower(u.Scheme+"://"+u.Host) || strings.Contains(origin, "*") ||
+			slices.Contains([]string{"http:80", "https:443"}, u.Scheme+":"+u.Port()) {
+			d.neverWorked(d.settings[path].item(i), path, "%s matches no page: write an origin like https://portal.example.com, "+
+				"in lower case and without a path, a wildcard or the default port", Quote(Masked(origin)))
+		}
+	}
 }
 
 // DefaultCluster is the cluster for requests that do not name one.

@@ -238,7 +238,24 @@ func (d *document) binding(path string, clusters []Cluster) {
 	}
 	d.selected(path, clusters, d.fail)
 	if get[string](d, path+".role") == string(Viewer) && get[string](d, "api.auth.reading") == Everybody {
-		d.warn(d.sections[path], path, "has no effect: api.auth.reading is %s", Everybody)
+		d.ignore(d.sections[path], path, "has no effect: api.auth.reading is %s", Everybody)
+	}
+	d.subjects(path + ".users")
+	d.subjects(path + ".groups")
+}
+
+// wayKeys are the keys that turn the authentication methods on. The others are in the web configuration.
+var wayKeys = map[string]string{
+	"token": "api.auth.tokens_file", "oidc": "api.auth.oidc.issuer_url", "jwt": "api.auth.jwt.public_key_file", "introspection": "api.auth.introspection.url",
+}
+
+// subjects warns about the users or groups of a binding whose authentication method is off.
+func (d *document) subjects(path string) {
+	for i, s := range get[[]string](d, path) {
+		way, _, _ := strings.Cut(s, ":")
+		if key := wayKeys[way]; key != "" && !d.filled(key) {
+			d.ignore(d.settings[path].item(i), path, "%s has no effect: it needs %s", Quote(s), key)
+		}
 	}
 }
 

@@ -71,13 +71,17 @@ func (d *document) mixed(path string, c Cluster) {
 	if c.TLS.CAFile == "" && c.TLS.CertFile == "" {
 		return
 	}
+	name := "tls." + file
+	if at := d.settings[path+"."+name].origin; at.Source != InFile {
+		name = at.Name
+	}
 	others := "although other endpoints do"
 	if !slices.ContainsFunc(c.Endpoints, secure) {
 		others = "although members may advertise https"
 	}
 	for i, e := range c.Endpoints {
 		if !secure(e) {
-			d.warn(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: tls.%s is ignored for it", e, others, file)
+			d.ignore(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for it", e, others, name)
 		}
 	}
 }

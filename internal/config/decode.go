@@ -13,7 +13,7 @@ import (
 // no such key, or if its values have another type: no input can cause that, only our code.
 func get[T any](d *document, path string) T {
 	value := d.settings[path].value
-	if value == nil && byPath[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
+	if value == nil && d.rows[listIndex.ReplaceAllLiteralString(path, "[]")] == nil {
 		panic("config: there is no key " + path)
 	}
 

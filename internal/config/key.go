@@ -13,6 +13,8 @@ type key struct {
 	// derived documents a default that depends on other settings.
 	derived string
 	check   check
+	// needs is what the key, or each key of the section, needs to have an effect; nil for nothing.
+	needs need
 	// flag is the corresponding flag, without dashes; the name of the environment variable
 	// is derived from it. etcdctl is the corresponding variable of etcdctl.
 	flag, etcdctl string
@@ -63,14 +65,14 @@ func buildKeys() []*key {
 	}
 	add("", []key{{path: "etcd", kind: kindSection, doc: "The cluster to monitor. Cannot be combined with `clusters`."}})
 	add("etcd.", clusterKeys)
-	add("etcd.thresholds.", ownThresholds())
+	add("etcd.thresholds.", exported(ownThresholds()))
 	add("", []key{{path: "clusters", kind: kindBlocks, doc: "The clusters to monitor, if there are several. Cannot be combined with `etcd`."}})
 	add("clusters[].", withoutFlags(clusterKeys))
-	add("clusters[].thresholds.", ownThresholds())
+	add("clusters[].thresholds.", exported(ownThresholds()))
 	add("", apiKeys)
 	add("", authKeys)
 	add("", serveKeys)
-	add("monitoring.thresholds.", thresholdKeys())
+	add("monitoring.thresholds.", exported(thresholdKeys()))
 	add("", alertKeys)
 	add("", benchmarkKeys)
 	add("", maintenanceKeys)

@@ -29,9 +29,9 @@ func (d *document) unused(section *yaml.Node, path string, v *yaml.Node, at Orig
 	case path == "api.auth.mode" && v.Value != "none": // was never accepted; it must not leave the server open
 		d.fail(at, path, "can only be none: use %s", instead)
 	case old:
-		d.warn(at, path, "has no effect: use %s", instead)
+		d.ignore(at, path, "has no effect: use %s", instead)
 	case path == "api.auth.jwt" && slices.ContainsFunc(section.Content, func(n *yaml.Node) bool { return n.Value == "mode" }):
-		d.warn(at, path, "has no effect: remove api.auth.mode to use it")
+		d.ignore(at, path, "has no effect: remove api.auth.mode to use it")
 	default:
 		return false
 	}

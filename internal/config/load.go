@@ -44,6 +44,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.alerts()
 	d.placeholders()
 	d.gatewayFiles()
+	d.allowedOrigins()
 	d.storage()
 	d.objectStoreFaults()
 	d.auth(f.clusters)
@@ -54,6 +55,9 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	if len(d.problems) > 0 {
 		return nil, nil, sorted(d.problems)
 	}
+
+	d.clusters, d.collectors = f.clusters, o.Collectors
+	d.unmet(root, "", nil)
 	return &File{f}, d.warnings, nil
 }
 

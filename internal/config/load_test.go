@@ -80,7 +80,8 @@ monitoring:
   thresholds: {max_latency_ms: 70, min_disk_space_percent: 20, max_database_size_mb: 4096}
 logging: {level: debug, format: json, output: stdout}
 `)
-	if err != nil || len(warnings) != 1 || warnings[0].Message != `"h1:2379" is the same address as "h1:2379", which is also in the list` {
+	const probeKeys = 4 // which have no effect, as the probes are off
+	if err != nil || len(warnings) != 1+probeKeys || warnings[0].Message != `"h1:2379" is the same address as "h1:2379", which is also in the list` {
 		t.Fatal(err, warnings)
 	}
 	all := defaults()

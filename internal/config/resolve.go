@@ -13,6 +13,8 @@ type Overrides struct {
 	Flags map[string]string
 	// LookupEnv looks up an environment variable; nil for an empty environment.
 	LookupEnv func(string) (string, bool)
+	// Collectors says which collectors are on, for the keys that need one; nil if that is not known.
+	Collectors map[string]bool
 }
 
 // env looks up an environment variable. Empty variables are ignored: they come from

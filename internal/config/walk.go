@@ -28,11 +28,18 @@ func (s setting) item(i int) Origin {
 // document is a configuration while it is being loaded and validated.
 type document struct {
 	file     string
+	rows     map[string]*key    // byPath, to which the needs in the table cannot refer: that would be an initialization cycle
 	settings map[string]setting // by path
 	sections map[string]Origin  // sections and lists of sections, by path
 	counts   map[string]int     // lengths of lists of sections, by path
 	problems []Problem
 	warnings []Warning
+	ignored  []Warning // those of the warnings that are about input without an effect
+	unusable Problems  // those of them that can never have one
+
+	// What the needs of keys depend on, beside other keys.
+	clusters   []Cluster
+	collectors map[string]bool
 
 	accessible map[string]bool // files with a warning about their permissions
 
@@ -44,7 +51,7 @@ type document struct {
 
 func newDocument(file string) *document {
 	return &document{
-		file: file, settings: map[string]setting{}, sections: map[string]Origin{}, counts: map[string]int{},
+		file: file, rows: byPath, settings: map[string]setting{}, sections: map[string]Origin{}, counts: map[string]int{},
 		accessible: map[string]bool{}, open: readFile, mode: fileMode, now: time.Now,
 	}
 }

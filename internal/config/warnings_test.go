@@ -77,7 +77,7 @@ func TestAccess(t *testing.T) {
 	const (
 		plain  = "etcd: {endpoints: [a:1]}\n"
 		inline = "etcd: {endpoints: [a:1], auth: {username: u, password: hunter2}}\n"
-		inFile = "etcd: {endpoints: [a:1], auth: {username: u, password_file: password}}\nbenchmark: {pushgateway: {username: u, password_file: password}}\n"
+		inFile = "etcd: {endpoints: [a:1], auth: {username: u, password_file: password}}\nbenchmark: {pushgateway: {url: 'http://a', username: u, password_file: password}}\n"
 	)
 	for _, tt := range []struct {
 		text       string

@@ -1,0 +1,152 @@
+package main
+
+import (
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+)
+
+// guardedLines has for each guarded command arguments with which it changes no member, and the
+// flags whose variable its own function reads. A flag belongs there only if it does so on every path that does not warn.
+var guardedLines = map[string]struct{ args, reads string }{
+	"defrag":           {"--dry-run", "dry-run yes min-gain min-quota-share hours pause allow-outage"},
+	"compaction":       {"--dry-run", "dry-run yes keep-revisions keep ignore-watchers"},
+	"downgrade enable": {"3.5 --dry-run", "dry-run yes"},
+	"member add":       {"new --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls promote hex"},
+	"member promote":   {"m0 --dry-run", "dry-run yes hex"},
+	"member remove":    {"m0 --dry-run", "dry-run yes hex"},
+	"member replace":   {"m0 new --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls"},
+	"member update":    {"m0 --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls hex"},
+	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers"},
+	"repair quorum":    {"", "data-dir snapshot member-data-dir"},
+	"unlock":           {"--dry-run", "dry-run yes"},
+	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free no-proof census command-timeout"},
+	"snapshot check":   {"a.db", "work-dir min-free no-record"},
+	"snapshot status":  {"a.db", "work-dir min-free"},
+	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes"},
+	"census":           {"", "since work-dir min-free push"},
+	"cas":              {"key old new", "absent prev-revision command-timeout"},
+	"batch":            {"commands", "continue-on-error"},
+}
+
+// ctlLab starts a cluster for all commands of a test, in a directory with a backup and a batch.
+func ctlLab(t *testing.T) {
+	t.Helper()
+	t.Setenv("ETCDCTL_ENDPOINTS", etcdtest.New(t, etcdtest.Options{Members: 1}).Endpoints()[0])
+	t.Chdir(t.TempDir())
+	write(t, "commands", "unlock --dry-run --yes\n")
+	if code, _, stderr := commandLine(t.Context(), "ctl snapshot save a.db"); code != exitOK || stderr != "" {
+		t.Fatalf("exit %d: %s", code, stderr)
+	}
+}
+
+// connection returns how a command that connects would do so with these flags, or why it would not.
+func connection(t *testing.T, flags ...string) any {
+	t.Helper()
+	to := &target{}
+	parsed(t, to.addFlags, flags...)
+	c, err := to.settings(t.Context())
+	if err != nil {
+		return refused(t, err)
+	}
+	return c
+}
+
+// TestEveryFlagOfCtlHasAnEffectOrAWarning gives each guarded command each of its flags, and the global ones.
+func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
+	ctlLab(t)
+	for _, g := range guards() {
+		row, ok := guardedLines[g.name]
+		if !ok {
+			t.Fatalf("%s is not in guardedLines", g.name)
+		}
+		line := "ctl " + g.name + " " + row.args
+		_, _, stderr := commandLine(t.Context(), line, "--user=nobody")
+		connects := strings.Contains(stderr, "--user needs a password")
+
+		cmd := kingpin.New("etcd-monitor", "").Command("ctl", "")
+		g.add(cmd, &target{})
+		own := len(cmd.Model().Flags)
+		new(target).addFlags(cmd)
+		for i, f := range cmd.Model().Flags {
+			if f.Name == "write-out" || (idle{flags: row.reads}).covers(f.Name) { // see TestFormatsOfCtl
+				continue
+			}
+			flag := sampleOf(f)
+			if i < own { // it asks for what happens anyway, unless it is turned off
+				flag = "--no-" + f.Name
+			}
+
+			changes := connects && i >= own && !reflect.DeepEqual(connection(t), connection(t, flag))
+			if changes && f.Name == "discovery-srv" { // the command would ask a name server
+				continue
+			}
+
+			ctx := cancelled(t)
+			if f.Name == "password" { // it depends on the configuration
+				ctx = t.Context()
+			}
+			_, _, stderr := commandLine(ctx, line, flag)
+			if !changes && !warned(stderr, f.Name) {
+				t.Errorf("%s %s changes nothing, and there is no warning", line, flag)
+			}
+			if changes && warned(stderr, f.Name) && !slices.Contains([]string{"cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport"}, f.Name) {
+				t.Errorf("%s %s has an effect, but:\n%s", line, flag, stderr) // the endpoint is http, so those of TLS have none
+			}
+		}
+	}
+}
+
+// varying matches what differs between two runs of a command: times, sizes and hashes.
+var varying = regexp.MustCompile(`[0-9a-f. ]+|[KM]i?B`)
+
+// TestFormatsOfCtl: a command warns of exactly those formats in which it prints the same as in simple.
+func TestFormatsOfCtl(t *testing.T) {
+	ctlLab(t)
+	for _, g := range guards() {
+		line := "ctl " + g.name + " " + guardedLines[g.name].args
+		code, simple, stderr := commandLine(t.Context(), line)
+		if strings.Contains(stderr, "has no effect") != (g.name == "batch") {
+			t.Errorf("%s:\n%s", line, stderr)
+		}
+
+		for _, format := range []string{"json", "table", "fields", "protobuf"} {
+			again, stdout, stderr := commandLine(t.Context(), line, "-w", format)
+			same := varying.ReplaceAllString(stdout, "") == varying.ReplaceAllString(simple, "")
+			if again != code || same != warned(stderr, "write-out") {
+				t.Errorf("%s -w %s: exit %d, and %d with simple\n%s\nsimple:\n%s\n%s", line, format, again, code, stdout, simple, stderr)
+			}
+		}
+	}
+}
+
+// TestFlagsOfCtlThatDependOnOthers: the warning leaves the exit code as it is.
+func TestFlagsOfCtlThatDependOnOthers(t *testing.T) {
+	ctlLab(t)
+	for line, want := range map[string]string{
+		"snapshot save - --no-proof":                 "--no-proof: has no effect",
+		"snapshot save - --min-free=1GiB":            "--min-free: has no effect",
+		"snapshot save b.db --no-proof --work-dir=.": "--work-dir: has no effect",
+		"snapshot save b.db --work-dir=.":            "",
+		"snapshot save b.db --census -w json":        "--census: has no effect",
+		"snapshot status a.db --work-dir=.":          "--work-dir: has no effect",
+		"--cluster=default snapshot status a.db":     "--cluster: has no effect",
+		"snapshot restore a.db --debug":              "# etcd-monitor: warning: --debug: has no effect",
+		"census a.db --endpoints=127.0.0.1:1":        "--endpoints: has no effect",
+		"--login=operations unlock":                  "--login: has no effect",
+		"--login=monitor unlock":                     "",
+		"unlock --insecure-skip-tls-verify":          "all endpoints are http",
+		"batch commands":                             "warning: line 1: --yes: has no effect",
+	} {
+		code, _, stderr := commandLine(t.Context(), "ctl "+line)
+		if code != exitOK || !strings.Contains(stderr, want) || strings.Count(stderr, "has no effect") != min(len(want), 1) {
+			t.Errorf("%s: exit %d, want %q:\n%s", line, code, want, stderr)
+		}
+	}
+}

@@ -1,0 +1,306 @@
+package config
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// need is what a key needs to have an effect. It returns what is lacking, in words that follow
+// "has no effect: ", or "" if nothing is. path is that of the key that was given, so the need of a
+// section is asked for each of its keys.
+type need func(d *document, path string) (lack string)
+
+// ignore warns about input that has no effect.
+func (d *document) ignore(o Origin, path, format string, args ...any) {
+	d.warn(o, path, format, args...)
+	d.ignored = append(d.ignored, d.warnings[len(d.warnings)-1])
+}
+
+// Ignored returns those warnings of [Load] that are about input without an effect.
+func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
+
+// neverWorked warns about a value that cannot work. It is no error, because released versions start with it.
+func (d *document) neverWorked(o Origin, path, format string, args ...any) {
+	d.ignore(o, path, format, args...)
+	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))
+}
+
+// Unusable returns those warnings of [Load] that are about values which cannot work, whatever else is set.
+func (f *File) Unusable() Problems { return slices.Clone(f.c.doc.unusable) }
+
+// unmet warns about each key below n whose need is not met, or that of a section around it.
+func (d *document) unmet(n *node, path string, needs []need) {
+	if n.key != nil && n.key.needs != nil {
+		needs = append(slices.Clip(needs), n.key.needs)
+	}
+	if n.leaf() {
+		if !d.chosen(n.key, path) {
+			return
+		}
+		if lack := every(needs...)(d, path); lack != "" {
+			d.ignore(d.settings[path].origin, path, "has no effect: %s", lack)
+		}
+		return
+	}
+
+	places := []string{path}
+	if n.repeated() {
+		places = d.elements(path)
+	}
+	for _, place := range places {
+		for _, name := range n.order {
+			d.unmet(n.children[name], join(place, name), needs)
+		}
+	}
+}
+
+// chosen reports whether the user expects something of a key. A file that spells out a default,
+// as the example does for all keys, asks for nothing.
+func (d *document) chosen(k *key, path string) bool {
+	s := d.settings[path]
+	switch {
+	case !d.given(path), s.value == "", s.value == Secret(""):
+		return false
+	case s.origin.Source == CommandLine, k.def == "":
+		return true
+	}
+
+	def, err := k.kind.parse(k.def)
+	return err != nil || show(def) != show(s.value)
+}
+
+// every needs all of them, and names the first that is lacking.
+func every(needs ...need) need {
+	return func(d *document, path string) string {
+		for _, n := range needs {
+			if lack := n(d, path); lack != "" {
+				return lack
+			}
+		}
+		return ""
+	}
+}
+
+// beside returns the path of a key that a need names. A name without a dot is in the same section as path.
+func beside(path, name string) string {
+	if strings.Contains(name, ".") {
+		return name
+	}
+	return strings.TrimSuffix(path, last(path)) + name
+}
+
+// on needs a switch to be on.
+func on(name string) need {
+	return func(d *document, path string) string {
+		if key := beside(path, name); key != path && !get[bool](d, key) {
+			return key + " is false"
+		}
+		return ""
+	}
+}
+
+// off needs a switch to be off.
+func off(name string) need {
+	return func(d *document, path string) string {
+		if key := beside(path, name); get[bool](d, key) {
+			return key + " is true"
+		}
+		return ""
+	}
+}
+
+// decided is met also if the file spells out the switch, whatever its value. It is for sections
+// that people fill in before they turn them on.
+func decided(name string, n need) need {
+	return func(d *document, path string) string {
+		if d.settings[beside(path, name)].origin.Source == InFile {
+			return ""
+		}
+		return n(d, path)
+	}
+}
+
+// with needs one of the keys to be set.
+func with(names ...string) need {
+	return func(d *document, path string) string {
+		keys := mapped(names, func(name string) string { return beside(path, name) })
+		if slices.Contains(keys, path) || slices.ContainsFunc(keys, d.filled) {
+			return ""
+		}
+		return "it needs " + strings.Join(keys, " or ")
+	}
+}
+
+// without needs a key that would replace this one not to be set.
+func without(name string) need {
+	return func(d *document, path string) string {
+		key := beside(path, name)
+		if length, _ := d.settings[key].value.(time.Duration); length > 0 || d.filled(key) {
+			return key + " replaces it"
+		}
+		return ""
+	}
+}
+
+// among needs a key to have one of the values.
+func among(name string, values ...string) need {
+	return func(d *document, path string) string {
+		key := beside(path, name)
+		if value := get[string](d, key); !slices.Contains(values, value) {
+			return key + " is " + value + ", not " + strings.Join(values, " or ")
+		}
+		return ""
+	}
+}
+
+// unlessScheme needs the URL in a key not to have that scheme.
+func unlessScheme(name, scheme string) need {
+	return func(d *document, path string) string {
+		if key := beside(path, name); strings.HasPrefix(strings.ToLower(get[string](d, key)), scheme+"://") {
+			return key + " is " + scheme
+		}
+		return ""
+	}
+}
+
+// notAbove needs an interval not to be longer than another one, as only the shorter one counts.
+func notAbove(name string) need {
+	return func(d *document, path string) string {
+		key := beside(path, name)
+		if other := get[time.Duration](d, key); other > 0 && other < get[time.Duration](d, path) {
+			return key + " is shorter, and the shorter one counts"
+		}
+		return ""
+	}
+}
+
+// collecting needs a collector of serve. Other commands do not know which ones serve has.
+func collecting(name string) need {
+	return func(d *document, _ string) string {
+		if is, known := d.collectors[name]; known && !is {
+			return "it needs --collector." + name
+		}
+		return ""
+	}
+}
+
+// encrypted needs a connection of the cluster that uses TLS. The key is in a section of the cluster.
+func encrypted(d *document, path string) string {
+	section := strings.TrimSuffix(path, "."+last(path))
+	cluster := strings.TrimSuffix(section, last(section))
+	endpoints, metrics := get[[]string](d, cluster+"endpoints"), get[[]string](d, cluster+"metrics_urls")
+	if d.settings[path].value == false || len(endpoints) == 0 || slices.ContainsFunc(slices.Concat(endpoints, metrics), secure) {
+		return ""
+	}
+	return "all endpoints are http"
+}
+
+// origins needs an origin to allow, if the switch of CORS is on.
+func origins(d *document, path string) string {
+	if !get[bool](d, path) {
+		return ""
+	}
+	return with("allowed_origins")(d, path)
+}
+
+// database needs a file or PostgreSQL for the history.
+func database(d *document, _ string) string {
+	if d.filled("storage.path") || get[bool](d, "storage.enabled") {
+		return ""
+	}
+	return "it needs storage.path or storage.enabled"
+}
+
+// lackingBackups needs a cluster that has no location for backups of its own.
+func lackingBackups(d *document, _ string) string {
+	paths := d.clusterPaths()
+	if len(paths) == 0 || slices.ContainsFunc(paths, func(c string) bool { return !d.filled(c + ".backups") }) {
+		return ""
+	}
+	return "each cluster has its own backups"
+}
+
+// someBackups needs a cluster with a location for backups.
+func someBackups(d *document, _ string) string {
+	if len(d.clusters) == 0 || slices.ContainsFunc(d.clusters, func(c Cluster) bool { return c.Backups.Place != "" }) {
+		return ""
+	}
+	return "no cluster has backups"
+}
+
+// storedAsObjects needs backups in an object store. Without any location, the section can only be
+// meant for the addresses that ctl is given.
+func storedAsObjects(d *document, _ string) string {
+	onDisk := false
+	for _, c := range d.clusters {
+		if IsObjectAddress(c.Backups.Place) {
+			return ""
+		}
+		onDisk = onDisk || c.Backups.Place != ""
+	}
+
+	if !onDisk {
+		return ""
+	}
+	return "the backups are in a directory, so it is used only if ctl is given an address like s3://bucket/prefix"
+}
+
+// acting applies a need to the mode of a policy that may change a cluster.
+func acting(n need) need {
+	return func(d *document, path string) string {
+		if p := (Policy{Mode: get[string](d, path)}); !p.Acts() {
+			return ""
+		}
+		return n(d, path)
+	}
+}
+
+// applying needs a cluster for which a policy is the first one about its problem. The key is its name.
+func applying(d *document, path string) string {
+	own, _, err := d.policy(strings.TrimSuffix(path, ".name"))
+	if err != nil || len(d.clusters) == 0 { // the error has been reported
+		return ""
+	}
+
+	lack := "the policy selects no cluster"
+	for _, c := range d.clusters {
+		if !own.selects(c.Name, c.Labels) {
+			continue
+		}
+		first := d.firstPolicy(own.Trigger, c)
+		if first == own.Name {
+			return ""
+		}
+		lack = "the earlier policy " + Quote(first) + " has the same trigger, and only the first one applies"
+	}
+	return lack
+}
+
+// firstPolicy returns the name of the configured policy that applies to a problem of a cluster.
+func (d *document) firstPolicy(trigger string, c Cluster) string {
+	for _, path := range d.elements("remediation.policies") {
+		if p, _, err := d.policy(path); err == nil && p.Trigger == trigger && p.selects(c.Name, c.Labels) {
+			return p.Name
+		}
+	}
+	return ""
+}
+
+// onlyInRules are the thresholds, by their keys, that nothing but the alerting rules compares with.
+var onlyInRules = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals", "watchers", "leases", "memory_bytes"}
+
+// exported adds what those thresholds need: the rules get them from /metrics.
+func exported(thresholds []key) []key {
+	return mapped(thresholds, func(k key) key {
+		if slices.Contains(onlyInRules, k.path) {
+			k.needs = every(on("features.prometheus_export"), collecting("thresholds"))
+		}
+		return k
+	})
+}
+
+// RuleFlags lists the flags of the thresholds that only the alerting rules use.
+func RuleFlags() []string {
+	return mapped(onlyInRules, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
+}
