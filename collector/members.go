@@ -43,7 +43,7 @@ var (
 var memberFamilies = []*family{
 	memberUp, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
 	memberPartition, memberDowngrade, memberRTT, memberInfo, memberUnreachable, memberPermitted, memberAdvertised, membershipChanges,
-	discoverySuccess, discoveredEndpoints, clusterInfo,
+	memberStalls, memberLastStall, discoverySuccess, discoveredEndpoints, clusterInfo,
 }
 
 func collectMembers(s *sink, view *fleet.View) {
@@ -58,6 +58,7 @@ func collectMembers(s *sink, view *fleet.View) {
 		s.add(memberAdvertised, bit(a.Reachable), a.Member, cluster.SafeEndpoint(a.URL))
 	}
 	s.add(membershipChanges, float64(view.Track.MembershipChanges))
+	collectStalls(s, view)
 	collectLabels(s, view)
 	if d := view.Discovery; d != nil {
 		s.add(discoverySuccess, bit(d.OK), d.Source)

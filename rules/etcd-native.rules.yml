@@ -360,6 +360,41 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Counts the minutes in which the longest sync was in a bucket above 1.024 s, because
+      # one stall may hold up several syncs. Unlike increase(), the difference counts each
+      # sync once, at any scrape interval. Minutes with a restart are left out, and those
+      # in which a defragmentation or a snapshot had started and not ended before.
+      - alert: EtcdServerMemberStalling
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            count_over_time((
+              (
+                histogram_quantile(1,
+                  last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket[5m])
+                  - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket[5m] offset 1m)
+                ) > 1.5
+                or histogram_quantile(1,
+                  last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
+                  - last_over_time(etcd_disk_wal_fsync_duration_seconds[5m] offset 1m)
+                ) > 1.5
+              )
+              unless on (cluster, job, instance)
+                last_over_time(process_cpu_seconds_total[5m]) < last_over_time(process_cpu_seconds_total[5m] offset 1m)
+              unless on (cluster, job, instance)
+                sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
+                > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
+            )[1h:1m]) >= 3
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            The disk of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} stood still for more
+            than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
+            election.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
       # According to etcd's documentation, 25 ms is healthy.
       - alert: EtcdServerBackendCommitSlow
         expr: >-

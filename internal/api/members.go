@@ -36,6 +36,8 @@ type member struct {
 	Lag                *uint64             `json:"raft_lag_entries"`
 	Revision           *int64              `json:"revision"`
 	DataDiffers        *bool               `json:"data_differs"`
+	Stalls             *uint64             `json:"stalls"`
+	LastStall          *stall              `json:"last_stall"`
 	Alarms             []string            `json:"alarms"`
 	Errors             []endpointError     `json:"errors"`
 	CertExpires        *time.Time          `json:"cert_expires_at"`
@@ -83,6 +85,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.Confirmed = known(g, "confirmed", m.Confirmed, "the member does not vote, or its linearizable read was inconclusive")
 	a.PartitionSuspected = known(g, "partition_suspected", m.Partition, "only known for voting members that respond")
 	a.Lag = known(g, "raft_lag_entries", m.Lag, silent)
+	a.Stalls, a.LastStall = stallsOf(g, view, m.ID)
 	s := subjectOf(view, m)
 	st := &s.status
 	a.RTT = known(g, "rtt_ms", s.rtt, silent)

@@ -1591,7 +1591,7 @@ components:
       type: object
       additionalProperties: false
       required: [id, name, peer_urls, client_urls, state, is_healthy, is_leader, is_learner, is_started, reachable, confirmed, partition_suspected, rtt_ms, db_size, db_size_in_use, quota_bytes, version,
-        raft_term, raft_index, raft_applied_index, raft_lag_entries, revision, data_differs, alarms, errors, cert_expires_at, unavailable]
+        raft_term, raft_index, raft_applied_index, raft_lag_entries, revision, data_differs, alarms, errors, stalls, last_stall, cert_expires_at, unavailable]
       properties:
         id: {type: string, pattern: '^[0-9a-f]{1,16}$'}
         name: {type: string}
@@ -1628,6 +1628,16 @@ components:
         errors:
           type: array
           items: {$ref: '#/components/schemas/EndpointError'}
+        stalls: {type: integer, nullable: true, description: Times that the member stood still for seconds since etcd-monitor started.}
+        last_stall:
+          type: object
+          nullable: true
+          additionalProperties: false
+          required: [time, seconds, cause]
+          properties:
+            time: {type: string, format: date-time, description: When it was noticed to have ended.}
+            seconds: {type: number, description: An estimate of its length.}
+            cause: {type: string, enum: [disk, other, unknown]}
         cert_expires_at: {type: string, format: date-time, nullable: true}
         unavailable:
           type: array
@@ -2094,7 +2104,7 @@ components:
     EventType:
       type: string
       enum: [cluster_connected, cluster_unreachable, cluster_reachable, quorum_lost, quorum_restored, cluster_replaced, leader_changed, split_brain_detected, split_brain_cleared, partition_detected, partition_healed, member_added,
-        member_removed, member_promoted, member_started, member_down, member_up, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
+        member_removed, member_promoted, member_started, member_down, member_up, member_stalled, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
         alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, revision_went_back, member_data_differs]
     Event:
       description: An event.

@@ -28,6 +28,8 @@ const (
 	DigestLeasesRevoked         = "leases_revoked_total"
 	DigestLeasesExpired         = "leases_expired_total"
 	DigestDefragInflight        = "defrag_inflight"
+	DigestHashSeconds           = "hash_seconds_total"
+	DigestSnapshotSeconds       = "snapshot_seconds_total"
 	DigestClientRequests        = "client_requests_total"
 	DigestActiveStreams         = "active_streams"
 	DigestActiveSnapshots       = "active_snapshots"

@@ -76,7 +76,10 @@ type Circumstances struct {
 	Quotas       map[ID]Quota
 	Growth       map[ID]Growth
 	Disks        map[ID]Disk
-	Diverged     Opt[bool] // result of the last comparison of the members' data
+	FewSyncs     map[ID]Syncs   // recent syncs that are too few for the percentiles in Disks
+	Reads        map[ID]Latency // of linearizable reads
+	Stalls       map[ID][]Stall // oldest first
+	Diverged     Opt[bool]      // result of the last comparison of the members' data
 	Mark         RevisionMark
 	Certificates []Certificate
 	// SlowWatchers have been behind for minutes.
@@ -113,6 +116,7 @@ type Limits struct {
 	AvailableVoters                         int     // minimum number of voters that answer
 	WALFsyncWarning, WALFsyncCritical       float64 // seconds, of the 99th percentile
 	BackendCommit                           float64 // seconds, of the 99th percentile
+	ReadLatency                             float64 // seconds, of the 99th percentile
 	CertificateWarning, CertificateCritical float64 // seconds until expiry
 }
 
@@ -145,6 +149,9 @@ func Assess(c Circumstances) Health {
 			a.release(m)
 			a.database(m)
 			a.disk(m)
+			a.fewSyncs(m)
+			a.stalls(m)
+			a.slowReads(m)
 			a.watchers(m)
 			h.Members[m.Label] = memberState(m, a.reasons[first:])
 			if h.Members[m.Label] == Healthy && c.Verdict.CorruptSomewhere() {

@@ -50,7 +50,10 @@ type Answer struct {
 
 	Status        *Status
 	StatusFailure *Failure
-	Read          Read
+	// Alive: Status is late, but the member has answered another request meanwhile, so it is slow
+	// and not down.
+	Alive bool
+	Read  Read
 	// ListFailure is why the member list could not be fetched from this endpoint; nil if
 	// that succeeded or was not tried.
 	ListFailure *Failure
@@ -67,7 +70,7 @@ func (a Answer) Identity() Identity {
 
 // Answered reports whether etcd answered at all, even if only to reject the request.
 func (a Answer) Answered() bool {
-	if a.Status != nil || a.Read.Confirmed() || a.Read.Outcome == ReadNotApplicable {
+	if a.Status != nil || a.Alive || a.Read.Confirmed() || a.Read.Outcome == ReadNotApplicable {
 		return true
 	}
 	return a.StatusFailure != nil && a.StatusFailure.Reason.refusal()
@@ -80,7 +83,7 @@ const minStatusWait = 250 * time.Millisecond
 // hurried reports whether the member had too little time to return its Status.
 func (a Answer) hurried() bool {
 	f := a.StatusFailure
-	return f != nil && f.Reason == ReasonTimeout && f.After < minStatusWait
+	return f != nil && f.Reason == ReasonTimeout && (f.After < minStatusWait || a.Alive)
 }
 
 // uninformative reports that a missing answer is no evidence about the member: the

@@ -48,7 +48,7 @@ func nearestRank(sorted []float64, q float64) float64 {
 // result is unknown for fewer than 100 observations, or if the histogram was reset in
 // between.
 func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
-	if after.Count < before.Count+100 || len(before.Buckets) != len(after.Buckets) {
+	if after.Count < before.Count+quantileSamples || len(before.Buckets) != len(after.Buckets) {
 		return Opt[float64]{}
 	}
 	rank := q * float64(after.Count-before.Count)

@@ -188,6 +188,9 @@ func (s seen) up() Opt[bool] {
 	if s.best.Status != nil || s.best.confirmed() && s.best.Identity() == s.id {
 		return Known(true)
 	}
+	if slices.ContainsFunc(s.answers, func(a Answer) bool { return a.Alive }) {
+		return Known(true)
+	}
 	for _, a := range s.answers {
 		if a.StatusFailure == nil || !a.StatusFailure.Reason.Down() || a.hurried() {
 			return Opt[bool]{}

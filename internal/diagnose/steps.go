@@ -89,10 +89,14 @@ var stepsOf = map[string]func(Input, cluster.HealthReason) []Step{
 	"release_loses_data":  simply("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
 	"compaction_stopped": simply("Find out whether the API servers still compact etcd: the flag must be missing or not 0, and the log without errors about it.",
 		"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval", "kubectl -n kube-system logs -l component=kube-apiserver --tail=-1 | grep -i compact"),
-	"wal_fsync_slow":      simply("Check what else uses that disk. On the member's host:", "iostat -x 1 5"),
+	"wal_fsync_slow": simply("Check what else uses that disk. On the member's host:", "iostat -x 1 5"),
+	"member_stalled": stalled, "member_stalls_repeatedly": stalled,
+	"reads_slow":          simply("Check the disk and the CPU of that member, and then the network to it. On the member's host:", "iostat -x 1 5", "vmstat 1 5"),
 	"backend_commit_slow": simply("Check what else uses that disk. On the member's host:", "iostat -x 1 5"),
 	"certificate_expired": certificate, "certificate_expiring": certificate,
 }
+
+var stalled = simply("Find out what held the member up. On its host:", "iostat -x 1 5", "vmstat 1 5")
 
 // unreachable suggests what to check if no endpoint answers.
 func unreachable(in Input, _ cluster.HealthReason) []Step {

@@ -39,6 +39,11 @@ func LeaderChanged(text string) bool { return strings.Contains(text, "leader cha
 func (c *Conn) Status(ctx context.Context) (*cluster.Status, *cluster.Failure) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
+	return c.StatusUntil(ctx)
+}
+
+// StatusUntil is like Status, but the caller sets the deadline.
+func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failure) {
 	var resp *pb.StatusResponse
 	start := time.Now()
 	err := c.Call(ctx, func(ctx context.Context) (err error) {

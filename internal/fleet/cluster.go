@@ -39,6 +39,9 @@ type monitor struct {
 	problems problems
 	mark     storedMark
 	blind    blindLog
+	stalls   *stalls
+	terms    terms
+	pulse    *pulse // of the whole fleet
 
 	users sync.WaitGroup // callers that are using the monitor, and its background work
 
@@ -74,6 +77,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, e
 		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), turn: f.size.turn(),
 		opts: o, base: f.base, slots: f.slots, refills: f.refills, size: &f.size, configured: f.Names,
 		store:  store.New(store.Options{Points: keep.Points, Changes: keep.Changes}),
+		stalls: newStalls(), pulse: &f.pulse,
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}
 	observer, err := observe.New(observe.Options{
@@ -166,6 +170,8 @@ func (m *monitor) record(r observe.Round) {
 		m.opts.Sink.Forget(m.name, label)
 	}
 	m.count(len(m.labels.all()))
+	m.stalls.see(&v)
+	m.terms.see(&v)
 	for i := range v.Members {
 		mem := &v.Members[i]
 		if mem.Read.Confirmed() { // the linearizable read is also a latency sample
@@ -184,6 +190,7 @@ func (m *monitor) record(r observe.Round) {
 func (m *monitor) Sample(member cluster.ID, op string, at time.Time, took time.Duration) {
 	if label, ok := m.labels.of(member); ok {
 		m.store.Sample(member, op, at, took)
+		m.stalls.waits.answer(member, op, at, took)
 		m.opts.Sink.Observe(m.name, label, op, took)
 	}
 }
@@ -191,6 +198,7 @@ func (m *monitor) Sample(member cluster.ID, op string, at time.Time, took time.D
 // Fail implements observe.ProbeSink.
 func (m *monitor) Fail(member cluster.ID, op string, reason cluster.Reason) {
 	if label, ok := m.labels.of(member); ok {
+		m.stalls.waits.fail(member, op, reason, &m.opts)
 		m.opts.Sink.Fail(m.name, label, op, reason)
 	}
 }
@@ -214,6 +222,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 		BackupsPending: backups == nil && cfg.Backups.Watched && cfg.Backups.Place != "",
 	}
 	view.Disks, view.Usage = m.readings.since(recent)
+	view.FewSyncs, view.Stalls = m.readings.fewSyncs(recent), m.stalls.all()
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}

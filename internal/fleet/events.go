@@ -42,6 +42,7 @@ var eventTypes = map[store.EventType]struct {
 	store.MemberStarted:      {store.Info, "member started"},
 	store.MemberDown:         {store.Warning, "member is down"},
 	store.MemberUp:           {store.Info, "member is up again"},
+	store.MemberStalled:      {store.Warning, "member stalled"},
 	store.VersionChanged:     {store.Info, "version changed"},
 	store.AlarmRaised:        {store.Critical, "alarm raised"},
 	store.AlarmCleared:       {store.Info, "alarm cleared"},

@@ -85,9 +85,10 @@ type Probe struct {
 // use.
 type Fleet struct {
 	opts    Options
-	slots   chan struct{}   // limits concurrent fetches of members' metrics
-	refills chan struct{}   // the same for history from the archive
-	size    size            // members of all clusters together
+	slots   chan struct{} // limits concurrent fetches of members' metrics
+	refills chan struct{} // the same for history from the archive
+	size    size          // members of all clusters together
+	pulse   pulse
 	base    context.Context // of all background work
 	cancel  context.CancelFunc
 	ready   atomic.Bool
@@ -132,6 +133,7 @@ func (f *Fleet) Start() {
 		return
 	}
 	f.started = true
+	f.work.Go(func() { f.pulse.run(f.base) })
 	for range maxRefills { // history is loaded after the first rounds, whose handshakes need the CPU
 		f.refills <- struct{}{}
 	}

@@ -73,6 +73,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 	if w.HashInterval > 0 {
 		background.Repeat(ctx, &wg, w.HashInterval, func() time.Duration { return m.checkHashes(ctx, w.HashInterval) })
 	}
+	wg.Go(func() { m.watchStalls(ctx, w) })
 	wg.Go(func() { m.watchKeys(ctx, w.KeyPrefixes) })
 	m.tick(ctx, w, turn)
 	wg.Wait()
@@ -105,6 +106,7 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 		m.askKubernetes(ctx)
 	}
 	m.readings.retain(m.labels.all())
+	m.metricsWereRead()
 	if len(digests) == 0 {
 		interval = min(interval, time.Second) // no member has answered yet
 	}
@@ -193,7 +195,9 @@ func (m *monitor) compareHashes(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
+	done := m.stalls.hash()
 	hashes, err := m.observer.Hashes(ctx, v)
+	done()
 	if ctx.Err() != nil || errors.Is(err, observe.ErrCompacted) {
 		return err
 	}

@@ -22,6 +22,8 @@ type View struct {
 	Quotas     map[cluster.ID]cluster.Quota  // by member; only members whose quota is known
 	Disks      map[cluster.ID]cluster.Disk   // by member; only members whose own metrics are read
 	Usage      map[cluster.ID]Usage          // by member; only members whose own metrics are read
+	FewSyncs   map[cluster.ID]cluster.Syncs  // by member; only those that are too few for Disks
+	Stalls     map[cluster.ID]Stalls         // by member; nil while nothing looks for stalls
 	Latency    []Latency
 	Digests    []Digest          // nil if digests are off
 	Kubernetes cluster.Opt[bool] // Kubernetes stores its objects here; unknown if digests are off
@@ -91,6 +93,7 @@ type Advertised struct {
 func circumstances(v *View, now time.Time) cluster.Circumstances {
 	c := cluster.Circumstances{
 		Verdict: v.Verdict, Mark: v.Mark, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks, BlindSpots: v.BlindSpots,
+		FewSyncs: v.FewSyncs, Reads: readsOf(v), Stalls: recentStalls(v.Stalls),
 		Certificates: v.Certificates, Compaction: v.compaction(), Limits: limitsOf(v.Thresholds), Now: now,
 	}
 	for id, u := range v.Usage {
@@ -123,5 +126,6 @@ func limitsOf(thresholds []config.Threshold) cluster.Limits {
 		BackendCommit:       limit[config.ThresholdBackendCommit],
 		CertificateWarning:  limit[config.ThresholdCertificateWarning],
 		CertificateCritical: limit[config.ThresholdCertificateCritical],
+		ReadLatency:         limit[config.ThresholdMaxLatency],
 	}
 }

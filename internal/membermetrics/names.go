@@ -70,6 +70,11 @@ var natives = func() map[string][]native {
 		"etcd_debugging_server_lease_expired_total": {{name: cluster.DigestLeasesExpired}},
 		"etcd_disk_defrag_inflight":                 {{name: cluster.DigestDefragInflight}},
 
+		// The time spent on operations during which a member may stand still.
+		"etcd_mvcc_hash_duration_seconds_sum":             {{name: cluster.DigestHashSeconds}},
+		"etcd_mvcc_hash_rev_duration_seconds_sum":         {{name: cluster.DigestHashSeconds}},
+		"etcd_disk_backend_snapshot_duration_seconds_sum": {{name: cluster.DigestSnapshotSeconds}},
+
 		"etcd_server_client_requests_total": {{name: cluster.DigestClientRequests, from: []string{"client_api_version"}, chosen: true}},
 
 		// A stream is active from its start until it is handled.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -16,6 +17,8 @@ type endpoint struct {
 	*etcd.Conn
 	wanted cluster.ID // the member that advertises this address; 0 for a configured endpoint
 	flight inFlight
+	// unanswered is how long the member has been alive without returning its Status, as a time.Duration.
+	unanswered atomic.Int64
 
 	// Guarded by the observer's mu.
 	rounds  int  // running rounds that use this endpoint

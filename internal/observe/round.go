@@ -189,7 +189,7 @@ func (r *round) look(ctx context.Context, q *question) {
 	var wg sync.WaitGroup
 	var giveUp *time.Timer
 	wg.Go(func() {
-		st, fail := q.e.Status(ctx)
+		st, fail := r.status(ctx, q)
 		r.mu.Lock()
 		q.answer.Status, q.answer.StatusFailure = st, fail
 		q.statusAt = time.Time{}

@@ -82,6 +82,7 @@ const (
 	MemberStarted      EventType = "member_started"
 	MemberDown         EventType = "member_down"
 	MemberUp           EventType = "member_up"
+	MemberStalled      EventType = "member_stalled" // for seconds, and works again
 	VersionChanged     EventType = "version_changed"
 	AlarmRaised        EventType = "alarm_raised"
 	AlarmCleared       EventType = "alarm_cleared"
@@ -104,7 +105,7 @@ const (
 var EventTypes = []EventType{
 	RevisionWentBack, MemberDataDiffers,
 	ClusterConnected, ClusterUnreachable, ClusterReachable, QuorumLost, QuorumRestored, ClusterReplaced, LeaderChanged, SplitBrainDetected, SplitBrainCleared,
-	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, VersionChanged,
+	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, MemberStalled, VersionChanged,
 	AlarmRaised, AlarmCleared, EndpointFailed, EndpointAnswers, EndpointsFound, EndpointsNotFound, KeysChanged, AlertFiring, AlertResolved,
 	BenchmarkFinished, ConfigReloaded, ConfigRejected, RemedyProposed, RemedySucceeded, RemedyFailed,
 }

@@ -64,7 +64,7 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 	}
 	p.Groups = slices.DeleteFunc([]group{
 		identityGroup(view, m, d, now), databaseGroup(view, m, now), raftGroup(m, d), diskGroup(view, m, d), processGroup(d), clientGroup(d, view.Usage[m.ID].Versions),
-		certificateGroup(view, m, now),
+		stallGroup(view, m, now), certificateGroup(view, m, now),
 	}, func(g group) bool { return len(g.Facts) == 0 })
 	p.Calls = callsOf(d, view.Usage[m.ID].Methods)
 	return p

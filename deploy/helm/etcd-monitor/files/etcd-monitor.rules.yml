@@ -1095,6 +1095,20 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Three stalls in an hour. increase() extrapolates, by much while a series is
+      # young; `for` outlasts that.
+      - alert: EtcdMemberStalling
+        expr: max by (cluster, member) (sum without (cause) (increase(etcd_monitor_member_stalls_total[1h]))) > 2.5
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
+            the last hour. Each stall can expire leases and cause an election.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
       # A defragmentation counts as one long commit.
       - alert: EtcdBackendCommitSlow
         expr: >-

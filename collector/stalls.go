@@ -1,0 +1,30 @@
+package collector
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
+
+var (
+	memberStalls = counter("etcd_monitor_member_stalls_total",
+		"Times that the member stood still for seconds. The label cause is disk, other (a paused process, the CPU or the network) or unknown. Absent if both probes and digest are off.", "cluster", "member", "cause")
+	memberLastStall = gauge("etcd_monitor_member_last_stall_duration_seconds",
+		"Estimated length of the member's last stall. Absent until there was one.", "cluster", "member")
+)
+
+func collectStalls(s *sink, view *fleet.View) {
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		stalls, watched := view.Stalls[m.ID]
+		if !watched {
+			continue
+		}
+
+		for _, cause := range cluster.StallCauses {
+			s.add(memberStalls, float64(stalls.Total[cause]), m.Label, string(cause))
+		}
+		if stalls.Last.Length > 0 {
+			s.add(memberLastStall, stalls.Last.Length.Seconds(), m.Label)
+		}
+	}
+}

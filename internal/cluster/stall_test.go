@@ -1,0 +1,151 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// observed returns what one of etcd's histograms of the disk gains from n syncs of 1.5 ms and others
+// of these lengths, in seconds.
+func observed(n int, lengths ...float64) DigestIncrease {
+	for range n {
+		lengths = append(lengths, 0.0015)
+	}
+	i := DigestIncrease{Count: uint64(len(lengths))}
+	for b := range 14 {
+		i.Buckets = append(i.Buckets, DigestBucket{Upper: 0.001 * float64(int(1)<<b)})
+	}
+	for _, l := range lengths {
+		i.Sum += l
+		for b := range i.Buckets {
+			if l <= i.Buckets[b].Upper {
+				i.Buckets[b].Count++
+			}
+		}
+	}
+	return i
+}
+
+func afterSeconds(s float64) time.Time { return time.Unix(1_800_000_000, 0).Add(seconds(s)) }
+
+func TestFindStalls(t *testing.T) {
+	syncs := func(fsyncs, commits DigestIncrease) Opt[Syncs] {
+		return Known(Syncs{From: afterSeconds(0), To: afterSeconds(10), Fsyncs: fsyncs, Commits: commits})
+	}
+	fast := observed(200)
+	quiet, six := syncs(fast, fast), syncs(observed(200, 6), fast)
+	local := func(from, to float64) Wait { return Wait{From: afterSeconds(from), To: afterSeconds(to), Local: true} }
+	alone, together := Wait{From: afterSeconds(2), To: afterSeconds(8), Alone: true}, Wait{From: afterSeconds(2), To: afterSeconds(8)}
+	before := Stall{Ended: afterSeconds(0.1), Fsyncs: Known(1), Commits: Known(0)}
+
+	for _, c := range []struct {
+		name string
+		e    StallEvidence
+		want string
+	}{
+		{"a quiet member", StallEvidence{Syncs: quiet}, ""},
+		{"syncs of half a second", StallEvidence{Syncs: syncs(observed(0, 0.5, 0.5, 0.5), observed(0, 1.1, 1.5))}, ""},
+		{"a read behind slow commits", StallEvidence{Syncs: syncs(fast, observed(0, 1.1, 1.1)), Waits: []Wait{local(2, 4.2)}}, ""},
+		{"an fsync that nobody waited for", StallEvidence{Syncs: six}, "disk 6.0"},
+		{"beyond the last bucket", StallEvidence{Syncs: syncs(observed(200, 25), fast)}, "disk 25.0"},
+		{"a commit", StallEvidence{Syncs: syncs(fast, observed(50, 5))}, "disk 5.0"},
+		{"an fsync and its wait", StallEvidence{Syncs: six, Waits: []Wait{alone}}, "disk 6.0"},
+		{"all of the disk", StallEvidence{Syncs: syncs(observed(9, 6), observed(9, 6)), Waits: []Wait{local(2, 8), alone}}, "disk 6.0"},
+		{"a paused process", StallEvidence{Syncs: quiet, Waits: []Wait{local(3, 8), local(2, 7)}}, "other 6.0"},
+		{"paused in an fsync", StallEvidence{Syncs: six, Waits: []Wait{local(2, 8)}}, "unknown 6.0"},
+		{"paused twice", StallEvidence{Syncs: quiet, Waits: []Wait{local(1, 4), local(5, 9)}}, "other 3.0, other 4.0"},
+		{"no metrics", StallEvidence{Waits: []Wait{alone}}, "unknown 6.0"},
+		{"a follower that waits for an election", StallEvidence{Waits: []Wait{together}}, ""},
+		{"a follower that is cut off", StallEvidence{Syncs: quiet, Waits: []Wait{alone}}, ""},
+		{"down for minutes", StallEvidence{Syncs: quiet, Waits: []Wait{local(-200, 8)}}, ""},
+		{"a restart", StallEvidence{Syncs: six, Waits: []Wait{local(2, 8)}, Restarted: true}, ""},
+		{"a defragmentation", StallEvidence{Syncs: syncs(fast, observed(9, 6)), Waits: []Wait{local(2, 8)}, Maintenance: 5 * time.Second}, ""},
+		{"a short hash", StallEvidence{Syncs: six, Maintenance: 30 * time.Millisecond}, "disk 6.0"},
+		{"the wait of a known stall", StallEvidence{Syncs: quiet, Waits: []Wait{local(-6, 0.2)}, Previous: before}, ""},
+		{"the commit of a known stall", StallEvidence{Syncs: syncs(fast, observed(9, 6)), Previous: before}, "disk 6.0 continues"},
+		{"the syncs of a known stall", StallEvidence{Syncs: six, Previous: Stall{Ended: afterSeconds(8)}}, "disk 6.0 continues"},
+		{"a disk that stays slow", StallEvidence{Syncs: syncs(observed(0, 3, 3, 3), fast), Previous: before}, "disk 3.0 continues"},
+		{"the next stall", StallEvidence{Syncs: six, Previous: before}, "disk 6.0"},
+	} {
+		c.e.Now = afterSeconds(10)
+		var got []string
+		for _, s := range FindStalls(c.e) {
+			got = append(got, fmt.Sprintf("%s %.1f%s", s.Cause, s.Length.Seconds(), map[bool]string{true: " continues"}[s.Continues]))
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestDescribeStall(t *testing.T) {
+	for want, s := range map[string]Stall{
+		"m1 stalled for about 6.0 s. Its disk stood still: 1 long WAL fsync and 2 long backend commits. There was an election. 3 leases expired": {
+			Cause: StallDisk, Fsyncs: Known(1), Commits: Known(2), Election: Known(true), LeasesExpired: Known(3),
+		},
+		"m1 stalled for about 6.0 s. The cause is unknown, because its own metrics were not read. " +
+			"It is unknown whether there was an election. It is unknown whether leases expired": {Cause: StallUnknown},
+	} {
+		s.Length = 6 * time.Second
+		if got := s.Describe("m1"); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestHealthOfStalledAndSlowMembers(t *testing.T) {
+	v := Judge(three.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2)).Observation)
+	leader, follower := v.Members[0].ID, v.Members[1].ID
+	stall := func(cause StallCause, length, ago float64) Stall {
+		return Stall{Cause: cause, Length: seconds(length), Ended: afterSeconds(-ago)}
+	}
+	stalls := func(list ...Stall) Circumstances { return Circumstances{Stalls: map[ID][]Stall{follower: list}} }
+	fsyncs := func(i DigestIncrease) Circumstances {
+		return Circumstances{FewSyncs: map[ID]Syncs{leader: {Fsyncs: i}}}
+	}
+	reads := func(n int, took float64, members ...ID) Circumstances {
+		c, samples := Circumstances{Reads: map[ID]Latency{}}, make([]float64, n)
+		for i := range samples {
+			samples[i] = took
+		}
+		for _, id := range members {
+			c.Reads[id] = LatencyOf(samples)
+		}
+		return c
+	}
+
+	for _, c := range []struct {
+		name string
+		c    Circumstances
+		want string
+	}{
+		{"after six seconds", stalls(stall(StallDisk, 6, 1)), "warning member_stalled m2"},
+		{"long after", stalls(stall(StallDisk, 6, 301)), ""},
+		{"after a long pause", stalls(stall(StallOther, 6, 1)), "warning member_stalled m2"},
+		{"after short ones", stalls(stall(StallDisk, 1.2, 9), stall(StallOther, 2.5, 1)), ""},
+		{"three in an hour", stalls(stall(StallDisk, 1.2, 3000), stall(StallDisk, 1.2, 2000), stall(StallOther, 2, 1000)), "warning member_stalls_repeatedly m2"},
+		{"three in two hours", stalls(stall(StallDisk, 6, 3700), stall(StallDisk, 6, 2000), stall(StallOther, 6, 1000)), ""},
+		{"few slow fsyncs", fsyncs(observed(1, 0.2, 0.2, 0.2)), "warning wal_fsync_slow m1"},
+		{"few very slow fsyncs", fsyncs(observed(0, 0.7, 0.7, 0.7)), "critical wal_fsync_slow m1"},
+		{"outliers", fsyncs(observed(60, 0.2, 0.2, 0.7)), ""},
+		{"fsyncs that may be below the limit", fsyncs(observed(0, 0.11, 0.11, 0.11, 0.11)), ""},
+		{"slow commits", Circumstances{FewSyncs: map[ID]Syncs{leader: {Commits: observed(0, 0.4, 0.4, 0.4)}}}, "warning backend_commit_slow m1"},
+		{"slow reads everywhere", reads(12, 0.37, leader, follower), "warning reads_slow m1"},
+		{"slow reads of a follower", reads(5, 0.37, follower), "warning reads_slow m2"},
+		{"three very slow reads", reads(3, 1.5, leader), "warning reads_slow m1"},
+		{"two slow reads", reads(2, 1.5, leader), ""},
+		{"reads near the limit", reads(50, 0.15, leader), ""},
+	} {
+		c.c.Verdict, c.c.Now = v, afterSeconds(0)
+		c.c.Limits = Limits{WALFsyncWarning: 0.1, WALFsyncCritical: 0.5, BackendCommit: 0.25, ReadLatency: 0.1}
+		var got []string
+		for _, r := range Assess(c.c).Reasons {
+			got = append(got, fmt.Sprint(r.Severity, " ", r.Code, " ", r.Member))
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}

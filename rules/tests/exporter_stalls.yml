@@ -1,0 +1,32 @@
+# Stalls of seconds.
+rule_files: [../etcd-monitor.rules.yml]
+# Rules read limits that another group records. The order makes sure that they read
+# those of the same evaluation.
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+evaluation_interval: 1m
+
+tests:
+  - name: three stalls of one member in an hour, whatever their causes
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_stalls_total{cluster="prod",member="m1",cause="disk",instance="a:8080",job="etcd-monitor"}', values: '0x4 1x19 2x45'}
+      - {series: 'etcd_monitor_member_stalls_total{cluster="prod",member="m1",cause="other",instance="a:8080",job="etcd-monitor"}', values: '0x14 1x55'}
+      - {series: 'etcd_monitor_member_stalls_total{cluster="prod",member="m2",cause="disk",instance="a:8080",job="etcd-monitor"}', values: '7x4 8x19 9x45'}
+      - {series: 'etcd_monitor_member_stalls_total{cluster="prod",member="m3",cause="disk",instance="a:8080",job="etcd-monitor"}', values: '5x19 0x50'}
+    promql_expr_test:
+      - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdMemberStalling",alertstate="firing"}', exp_samples: []}
+      - eval_time: 40m
+        expr: ALERTS{alertname="EtcdMemberStalling",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdMemberStalling",alertstate="firing",cluster="prod",member="m1",severity="warning",origin="exporter",kind="member_stalling",type="high_latency"}'}
+      - {eval_time: 70m, expr: 'ALERTS{alertname="EtcdMemberStalling"}', exp_samples: []}
+    alert_rule_test:
+      - alertname: EtcdMemberStalling
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {cluster: 'prod', member: 'm1', severity: 'warning', origin: 'exporter', kind: 'member_stalling', type: 'high_latency'}
+            exp_annotations:
+              summary: Member m1 of etcd cluster prod stalls repeatedly.
+              description: m1 of prod stood still for seconds, 3 times in the last hour. Each stall can expire leases and cause an election.
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -1,0 +1,43 @@
+# Stalls of seconds.
+rule_files: [../etcd-native.rules.yml]
+evaluation_interval: 30s
+group_eval_order: [etcd-native-members, etcd-native-latency]
+
+tests:
+  - name: syncs beyond the last bucket in three minutes, without a defragmentation
+    interval: 1m
+    input_series:
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="m1:2379",pod="etcd-1",member="m1",le="0.002"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="m1:2379",pod="etcd-1",member="m1",le="1.024"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="m1:2379",pod="etcd-1",member="m1",le="8.192"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="m1:2379",pod="etcd-1",member="m1",le="+Inf"}', values: '0+600x4 3001+600x9 9002+600x9 15003+600x45'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",job="etcd",instance="m1:2379",pod="etcd-1",member="m1"}', values: '0+600x4 3001+600x9 9002+600x9 15003+600x45'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="once:2379",le="0.002"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="once:2379",le="1.024"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="once:2379",le="8.192"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="once:2379",le="+Inf"}', values: '0+600x4 3009+600x65'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",job="etcd",instance="once:2379"}', values: '0+600x4 3009+600x65'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="maintained:2379",le="0.002"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="maintained:2379",le="1.024"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="maintained:2379",le="8.192"}', values: '0+600x70'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",job="etcd",instance="maintained:2379",le="+Inf"}', values: '0+600x4 3001+600x9 9002+600x9 15003+600x45'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",job="etcd",instance="maintained:2379"}', values: '0+600x4 3001+600x9 9002+600x9 15003+600x45'}
+      - {series: 'grpc_server_started_total{cluster="prod",job="etcd",instance="maintained:2379",grpc_service="etcdserverpb.Maintenance",grpc_method="Defragment"}', values: '0x13 1x56'}
+      - {series: 'grpc_server_handled_total{cluster="prod",job="etcd",instance="maintained:2379",grpc_service="etcdserverpb.Maintenance",grpc_method="Defragment",grpc_code="OK"}', values: '0x14 1x55'}
+    promql_expr_test:
+      - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdServerMemberStalling",alertstate="firing"}', exp_samples: []}
+      - eval_time: 40m
+        expr: ALERTS{alertname="EtcdServerMemberStalling",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerMemberStalling",alertstate="firing",cluster="prod",instance="m1:2379",pod="etcd-1",member="m1",severity="warning",origin="native",kind="member_stalling",type="high_latency"}'}
+      - {eval_time: 70m, expr: 'ALERTS{alertname="EtcdServerMemberStalling"}', exp_samples: []}
+    alert_rule_test:
+      - alertname: EtcdServerMemberStalling
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {cluster: 'prod', instance: 'm1:2379', pod: etcd-1, member: m1, severity: 'warning', origin: 'native', kind: 'member_stalling', type: 'high_latency'}
+            exp_annotations:
+              summary: Member m1 of etcd cluster prod stalls repeatedly.
+              description: The disk of m1 of prod stood still for more than a second, 3 times in the last hour. Each stall can expire leases and cause an election.
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+              dashboard_url: /d/etcd-monitor-native?var-cluster=prod
