@@ -30,6 +30,8 @@ alertmanager027) module=alertmanager027 package=github.com/prometheus/alertmanag
 pushgateway) module=pushgateway package=github.com/prometheus/pushgateway ;;
 # An S3-compatible server that keeps buckets in a directory.
 versitygw) module=versitygw package=github.com/versity/versitygw/cmd/versitygw ;;
+# Only for make soak.
+victoria-metrics | vmalert) module=victoriametrics package=github.com/VictoriaMetrics/VictoriaMetrics/app/$name ;;
 etcd-benchmark) module=etcdbench package=go.etcd.io/etcd/v3/tools/benchmark ;;
 dashboard-schema) module=grafana package=. ;;
 # API server, controllers, scheduler, kubectl and helm in one file.
@@ -40,7 +42,7 @@ controller-gen) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/contr
 # The Prometheus operator's CustomResourceDefinitions, as one YAML file.
 operator-crds) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/controller-gen ;;
 *)
-  echo "usage: tools/build.sh [-n] actionlint|go-licenses|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|pushgateway|versitygw|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds" >&2
+  echo "usage: tools/build.sh [-n] actionlint|go-licenses|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds" >&2
   exit 2
   ;;
 esac

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -43,17 +42,36 @@ var lacking = map[string]string{
 }
 
 // TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
-// cluster with problems.
+// cluster with problems, and on one that stores all histograms as native ones.
 func TestDashboardsOnRealData(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	s := newStage(t, 2*time.Second, [3]string{prodName, fullName, goneName})
+	native := s.scrapedWith(exponential, s.scrape)
+	native.awaitScrapes(2)
 	s.fault()
+
+	s.askDashboards(t, began, probesTwice)
+	native.askDashboards(t, began, exponential)
+	s.askHistory(t, began)
+	native.askHistory(t, began)
+}
+
+// askDashboards runs all queries of all dashboards.
+func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) {
+	t.Helper()
+	empty := maps.Clone(quiet)
+	if histograms == converted || histograms == exponential {
+		empty["cluster/Linearizable reads, distribution/A"] = "there are no classic buckets"
+	} else {
+		empty["cluster/Linearizable reads, distribution/B"] = "the classic buckets have the same probes"
+	}
+
 	for name, d := range allDashboards(t) {
-		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, excused: quiet}
+		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: empty}
 		i.askAll()
 		i.chosen = choices[name]
-		i.excused = maps.Clone(quiet)
+		i.excused = maps.Clone(empty)
 		maps.Copy(i.excused, lacking)
 		i.askAll()
 	}
@@ -86,6 +104,7 @@ type interview struct {
 	stage   *stage
 	began   time.Time
 	chosen  grafanatest.Values
+	empty   map[string]string // queries that must have no results
 	excused map[string]string // queries that may have no results
 }
 
@@ -96,10 +115,7 @@ func (i *interview) askAll() {
 	for _, p := range i.Drawn() {
 		for _, q := range p.Targets {
 			key := i.name + "/" + p.Title + "/" + q.RefID
-			for half, expr := range halves(q.Expr) {
-				q.Expr = expr
-				missing[key+half] = q
-			}
+			missing[key] = q
 			if quiet[key] != "" && p.FieldConfig.Defaults.NoValue == "" {
 				i.t.Errorf("%s may be empty, but its panel has no text that explains why", key)
 			}
@@ -141,16 +157,6 @@ func (i *interview) askAll() {
 	i.askEvents()
 }
 
-// halves splits a query with alternatives for classic and native histograms: the stage has
-// both, other systems have only one.
-func halves(expr string) map[string]string {
-	classic, native, both := strings.Cut(expr, "\nor\nhistogram_quantile(")
-	if !both || strings.Contains(expr, "max by (cluster) (histogram") {
-		return map[string]string{"": expr}
-	}
-	return map[string]string{"": classic, " (native)": "histogram_quantile(" + native}
-}
-
 func (i *interview) open() *grafanatest.View {
 	i.t.Helper()
 	prom := grafanatest.Prometheus{URL: i.stage.prometheus.url, Scrape: i.stage.scrape}
@@ -161,15 +167,15 @@ func (i *interview) open() *grafanatest.View {
 	return v
 }
 
-// answered runs a query and reports whether the result is as expected. Queries in quiet must
+// answered runs a query and reports whether the result is as expected. Queries in empty must
 // have no results.
 func (i *interview) answered(v *grafanatest.View, key string, q grafanatest.Target) bool {
 	found, err := ask(i.t.Context(), v, q)
 	if err != nil {
 		i.t.Errorf("%s, with %v: %v", key, i.chosen, err)
 	}
-	if found && quiet[key] != "" {
-		i.t.Errorf("%s, with %v, has results: remove it from quiet", key, i.chosen)
+	if found && i.empty[key] != "" {
+		i.t.Errorf("%s, with %v, has results, although %s", key, i.chosen, i.empty[key])
 	}
 	return found || err != nil || i.excused[key] != ""
 }

@@ -26,7 +26,8 @@ type stage struct {
 	prod, full *etcdtest.Cluster
 	exporter   *scraped
 	prometheus *prometheus
-	scrape     time.Duration // its interval
+	gateway    string        // the address of the Pushgateway
+	scrape     time.Duration // the interval of Prometheus
 	names      [3]string     // of prod, full, and the one that is unreachable
 }
 
@@ -52,16 +53,16 @@ func newStage(t *testing.T, scrape time.Duration, clusters [3]string, members ..
 			Probe: fleet.Probe{Enabled: true, Samples: 10, Write: true, Key: "/etcd-monitor/probe/stage"},
 		}
 	})
-	gateway := freeport.For(t)
-	daemon(t, "pushgateway", "--web.listen-address="+gateway, "--log.level=error")
-	s.prometheus = servePrometheus(t, s.scrapes(gateway))
+	s.gateway = freeport.For(t)
+	daemon(t, "pushgateway", "--web.listen-address="+s.gateway, "--log.level=error")
+	s.prometheus = servePrometheus(t, s.scrapes(probesTwice))
 	s.load()
-	s.benchmark("http://" + gateway)
+	s.benchmark("http://" + s.gateway)
 	return s
 }
 
-// scrapes returns the configuration of Prometheus.
-func (s *stage) scrapes(gateway string) string {
+// scrapes returns the configuration of Prometheus, with global settings for histograms.
+func (s *stage) scrapes(histograms string) string {
 	s.t.Helper()
 	rules, err := filepath.Abs("../../rules")
 	if err != nil {
@@ -73,15 +74,13 @@ func (s *stage) scrapes(gateway string) string {
 	for _, e := range s.prod.Endpoints() {
 		members = append(members, strings.TrimPrefix(e, "http://"))
 	}
-	return strings.NewReplacer("ADDRESS", address, "PORT", port, "RULES", rules, "GATEWAY", gateway,
+	return strings.NewReplacer("ADDRESS", address, "PORT", port, "RULES", rules, "GATEWAY", s.gateway, "HISTOGRAMS", histograms,
 		"MEMBERS", strings.Join(members, ", "), "EVERY", s.scrape.String()).Replace(`
-global: {scrape_interval: EVERY, scrape_timeout: EVERY, evaluation_interval: EVERY}
+global: {scrape_interval: EVERY, scrape_timeout: EVERY, evaluation_interval: EVERY, HISTOGRAMS}
 rule_files: [RULES/*.rules.yml]
 scrape_configs:
   - job_name: etcd-monitor
     honor_labels: true
-    scrape_native_histograms: true
-    always_scrape_classic_histograms: true
     static_configs: [{targets: [ADDRESS, "localhost:PORT"]}]
   - job_name: etcd
     http_sd_configs: [{url: "http://ADDRESS/sd", refresh_interval: 2s}]

@@ -95,7 +95,8 @@ func probes(title, description, legend, by, op string) *panel {
 func latencies() []*panel {
 	m := members
 	heat := most("sum", "le", "increase("+m.of("etcd_monitor_probe_duration_seconds_bucket", `op="read_linearizable"`)+"[$__rate_interval])")
-	native := "sum(increase(" + m.of("etcd_monitor_probe_duration_seconds", `op="read_linearizable"`) + "[$__rate_interval]))"
+	// Where Prometheus stores both forms, each probe would be drawn twice.
+	native := "sum(increase(" + m.of("etcd_monitor_probe_duration_seconds", `op="read_linearizable"`) + "[$__rate_interval]))\nunless on ()\n" + heat
 	failed := most("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
 		probes("Linearizable reads", "Latency of probes confirmed by a quorum, through all selected members. Clients with default settings see the same latency. Dashed line: the alert threshold.", "{{cluster}}", perCluster, "read_linearizable"),

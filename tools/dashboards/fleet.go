@@ -45,7 +45,7 @@ func fleetTable() *panel {
 	c := clusters
 	open := to("Show this cluster", "etcd-monitor-cluster", "cluster").row()
 	key := []column{{title: "Cluster", label: "cluster", link: &open}}
-	latency := `histogram_quantile(0.99, sum by (cluster, member, le) (rate(` + c.of("etcd_monitor_probe_duration_seconds_bucket", `op="read_linearizable"`) + "[$__rate_interval])))"
+	latency := c.probeQuantile("0.99", perMember, "read_linearizable")
 	ends := most("min", perCluster, c.of("etcd_monitor_certificate_not_after_timestamp_seconds")) + " - time()"
 	return table("Clusters",
 		"One row per cluster. Click its name to open its dashboard. Latency is that of the slowest member, quota used that of the fullest. Time to quota is empty if the database is not growing.",

@@ -71,7 +71,7 @@ func nativeVitals() []*panel {
 		stat("Without leader", "Members that see no leader. If it is all of them, the quorum is lost.",
 			now("without leader", "count("+instances.gauge(perInstance, "etcd_server_has_leader")+" == 0)\nor\n0 * count("+instances.gauge(perInstance, "etcd_server_has_leader")+")")).
 			colors("green", 1, "red").runbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
-		stat("Leader", "The member that claims to be the leader. During an election, there can be two in one cluster for a few seconds.",
+		stat("Leader", "The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
 			now("{{instance}}", instances.gauge(perInstance, "etcd_server_is_leader")+" == 1")).
 			names().colors("blue").empty("no leader").runbooks("EtcdServerMultipleLeaders").size(4, 4),
 		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count.",
@@ -128,10 +128,10 @@ func nativeRequests() []*panel {
 			q("{{instance}} {{grpc_method}}: {{grpc_code}}", handled("cluster, job, instance, grpc_method, grpc_code", `grpc_code!="OK"`)+" > 0")).
 			unit("reqps").empty("No errors"),
 		graph("Latency by method, p99", "As measured by etcd, which requires --metrics=extensive. The latency probes of etcd-monitor do not.",
-			q("{{cluster}} {{job}} {{grpc_method}}", instances.quantile("0.99", "cluster, job, grpc_method", "grpc_server_handling_seconds", only)+" > 0")).
+			q("{{cluster}} {{job}} {{grpc_method}}", positive(instances.quantile("0.99", "cluster, job, grpc_method", "grpc_server_handling_seconds", only)))).
 			unit("s").logarithmic().runbooks("EtcdServerGRPCRequestsSlow").empty("Start etcd with --metrics=extensive"),
 		graph("Latency by type, p99", "From request to response. etcd 3.7 and later.",
-			q("{{cluster}} {{job}} {{type}}", instances.quantile("0.99", "cluster, job, type", "etcd_server_request_duration_seconds")+" > 0")).
+			q("{{cluster}} {{job}} {{type}}", positive(instances.quantile("0.99", "cluster, job, type", "etcd_server_request_duration_seconds")))).
 			unit("s").logarithmic().empty("Requires etcd 3.7 or later"),
 		graph("Streams", "Open watch and lease streams.",
 			q("{{instance}} watch", streams("Watch")), q("{{instance}} lease", streams("LeaseKeepAlive"))).unit("short"),

@@ -47,19 +47,21 @@ func (s scope) lastHour(by, metric string, matchers ...string) string {
 // most aggregates a query with max, min, sum or count.
 func most(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%s)", how, by, query) }
 
-// quantile is a quantile of a classic histogram.
+// quantile is a quantile of a histogram, from the classic buckets, or from the
+// native histogram if Prometheus stores only that.
 func (s scope) quantile(q, by, metric string, matchers ...string) string {
-	return fmt.Sprintf("histogram_quantile(%s, %s)", q, most("sum", by+", le", "rate("+s.of(metric+"_bucket", matchers...)+"[$__rate_interval])"))
+	classic := most("sum", by+", le", "rate("+s.of(metric+"_bucket", matchers...)+"[$__rate_interval])")
+	native := most("sum", by, "rate("+s.of(metric, matchers...)+"[$__rate_interval])")
+	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
-// probeQuantile is a quantile of the probe latency, from the classic buckets,
-// or from the native histogram if Prometheus stores only that.
+// probeQuantile is a quantile of the latency of one kind of probe.
 func (s scope) probeQuantile(q, by, op string) string {
-	const metric = "etcd_monitor_probe_duration_seconds"
-	op = fmt.Sprintf("op=%q", op)
-	native := most("sum", by, "rate("+s.of(metric, op)+"[$__rate_interval])")
-	return fmt.Sprintf("%s\nor\nhistogram_quantile(%s, %s)", s.quantile(q, by, metric, op), q, native)
+	return s.quantile(q, by, "etcd_monitor_probe_duration_seconds", fmt.Sprintf("op=%q", op))
 }
+
+// positive leaves out the results that are 0 or NaN.
+func positive(query string) string { return "(" + query + ") > 0" }
 
 // limit is a threshold; for several clusters, the strictest one.
 func limit(name string) string {
