@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -24,10 +25,10 @@ const longestInterval = 2 * time.Minute
 
 var scrapeIntervals = []time.Duration{tick, 15 * time.Second, 30 * time.Second, time.Minute, 90 * time.Second, longestInterval}
 
-// The hardest corner of the matrix.
+// The hardest corner of the matrix, without the alerts whose tests last for hours.
 func TestAlertsFireAtLongestInterval(t *testing.T) {
 	t.Parallel()
-	everyAlertFires(t, longestInterval, asExponential)
+	everyAlertFires(t, longestInterval, asExponential, time.Hour)
 }
 
 func TestSoakIntervalsAndHistograms(t *testing.T) {
@@ -42,7 +43,7 @@ func TestSoakIntervalsAndHistograms(t *testing.T) {
 		for _, s := range []storage{asClassic, asConverted, asExponential, asBoth} {
 			t.Run(every.String()+"/"+s.name, func(t *testing.T) {
 				t.Parallel()
-				everyAlertFires(t, every, s)
+				everyAlertFires(t, every, s, math.MaxInt64)
 				quietDaysAreQuiet(t, every, s)
 			})
 		}
@@ -51,8 +52,9 @@ func TestSoakIntervalsAndHistograms(t *testing.T) {
 
 // everyAlertFires scrapes the faults of rules/tests at another interval. Each fault stays as
 // it is when its alert fires, and the alert may come later. Some faults are too short to be seen
-// at all, so one of those for each rule is enough.
-func everyAlertFires(t *testing.T, every time.Duration, s storage) {
+// at all, so one of those for each rule is enough. Rules whose shortest fault lasts longer than
+// limit are left out.
+func everyAlertFires(t *testing.T, every time.Duration, s storage, limit time.Duration) {
 	t.Helper()
 	const patience = 15 * time.Minute
 
@@ -62,11 +64,13 @@ func everyAlertFires(t *testing.T, every time.Duration, s storage) {
 			continue
 		}
 
+		faults := slices.DeleteFunc(slices.Clone(all[r.Alert]), func(f fault) bool { return !carries(f.labels, r) })
+		if len(faults) > 0 && faults[0].at > limit {
+			continue
+		}
+
 		out, fired := "no test in rules/tests shows it firing", false
-		for _, f := range all[r.Alert] {
-			if fired || !carries(f.labels, r) {
-				continue
-			}
+		for _, f := range faults {
 			end := model.Duration(f.at + patience)
 			text, histograms := s.store(f.head + nextTest + rescraped(f.inputs, every, f.at, time.Duration(end)))
 			if histograms == 0 && s != asExponential { // the other storages would repeat the same test
@@ -77,7 +81,9 @@ func everyAlertFires(t *testing.T, every time.Duration, s storage) {
 
 			var err error
 			out, err = runPromtool(t, "test", "rules", withRules(t, rules, f.file, text)[0])
-			fired = err == nil
+			if fired = err == nil; fired {
+				break
+			}
 		}
 		if !fired {
 			t.Errorf("%s, %s, never fires with a scrape every %s and histograms stored as %s:\n%s", r.Alert, r.Labels["severity"], every, s.name, out)
