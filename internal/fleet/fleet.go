@@ -362,6 +362,7 @@ func (f *Fleet) Apply(s Settings) error {
 			errs = append(errs, fmt.Errorf("cluster %s: %w", c.Name, err))
 			continue
 		}
+		m.inheritMark(old[c.Name])
 		next, fresh = append(next, m), append(fresh, m)
 	}
 	if len(errs) == 0 && !f.swap(next, fresh, s) {

@@ -82,6 +82,22 @@ func (m *monitor) resumeMark(ctx context.Context) {
 	}
 }
 
+// inheritMark continues from the monitor that a reload replaces, such as for a new password;
+// old may be nil. With other endpoints it may be another cluster, even if its ID is the same:
+// all single members with etcd's default flags have one.
+func (m *monitor) inheritMark(old *monitor) {
+	if old == nil {
+		return
+	}
+
+	before, _ := old.settings()
+	now, _ := m.settings()
+	shared := func(e string) bool { return slices.Contains(before.Endpoints, e) }
+	if slices.Equal(before.Endpoints, now.Endpoints) || slices.ContainsFunc(now.Endpoints, shared) {
+		m.observer.Resume(old.observer.Mark())
+	}
+}
+
 // keepMark stores the mark if it has changed.
 func (m *monitor) keepMark() {
 	if m.opts.Records == nil || !m.mark.loaded.Load() {

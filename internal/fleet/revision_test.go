@@ -125,7 +125,7 @@ func revisionOfEtcd(t *testing.T, binary string, roleless bool) {
 	m.readsAll(3)
 	m.found("a restore with a bump")
 
-	etcdtest.OK(t, c.Member(2).DropRevisions(ctx, 195))
+	etcdtest.OK(t, c.Member(2).LoseWrites(ctx, 195))
 	m.reports("member_data_differs", "m2")
 	m.found("a member lacks keys", "member_data_differs m2")
 
@@ -154,7 +154,7 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, c.Put(t.Context(), 200, 1))
-	etcdtest.OK(t, c.Member(1).DropRevisions(t.Context(), 50))
+	etcdtest.OK(t, c.Member(1).LoseWrites(t.Context(), 50))
 	defer c.Load(t, 8, 10)()
 
 	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
@@ -179,6 +179,46 @@ func TestRevisionCostsNoRequests(t *testing.T) {
 	after := c.Calls()
 	if reads, statuses := after["KV/Range"]-before["KV/Range"], after["Maintenance/Status"]-before["Maintenance/Status"]; reads != 30 || statuses != 30 {
 		t.Errorf("ten rounds made %d reads and %d Status calls", reads, statuses)
+	}
+}
+
+// TestSoakRevisionCosts counts the reads of rounds that follow each other at once under load, which is
+// when Status is most likely to raise a false suspicion. A confirmation would make 18 or more.
+func TestSoakRevisionCosts(t *testing.T) {
+	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
+		t.Skip("needs the whole machine: run make soak")
+	}
+	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
+	stop := c.Load(t, 16, 10)
+	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
+	first, last := m.readsAll(3), View{}
+	for range 300 {
+		last = m.Views(t.Context())[0]
+	}
+
+	rounds, reads := last.Rounds-first.Rounds, last.RPCs["KV/Range"]-first.RPCs["KV/Range"]
+	t.Logf("%d reads in %d rounds, during %d writes", reads, rounds, stop())
+	if reads >= 3*rounds+18 {
+		t.Error("healthy rounds made more reads than one of each member")
+	}
+}
+
+func TestRevisionMarkSurvivesAReload(t *testing.T) {
+	m := newMarked(t, Options{}, fake.New(t, 3).Endpoints(), config.Auth{})
+	m.monitors[0].observer.Resume(cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
+	m.reports("revision_went_back", "")
+	reload := func(endpoints []string) View {
+		c := m.Configs()[0]
+		c.Endpoints, c.DialTimeout = endpoints, c.DialTimeout+time.Second
+		etcdtest.OK(t, m.Apply(Settings{Clusters: []config.Cluster{c}, Watch: m.watch}))
+		return m.readsAll(3)
+	}
+
+	if v := reload(m.Configs()[0].Endpoints); len(v.Mark.Findings) != 1 {
+		t.Errorf("with another timeout: %+v", v.Mark)
+	}
+	if v := reload(fake.New(t, 3).Endpoints()); len(v.Mark.Findings) != 0 {
+		t.Errorf("with other endpoints: %+v", v.Mark)
 	}
 }
 
