@@ -62,7 +62,7 @@ func TestRevisionInOneDiagnosis(t *testing.T) {
 	binary := build(t)
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, e.Put(t.Context(), 200, 1))
-	etcdtest.OK(t, e.Member(2).LoseWrites(t.Context(), 195))
+	etcdtest.OK(t, e.Member(2).DropRevisions(t.Context(), 195))
 
 	for _, when := range []string{"idle", "busy"} {
 		if when == "busy" {

@@ -125,7 +125,7 @@ func revisionOfEtcd(t *testing.T, binary string, roleless bool) {
 	m.readsAll(3)
 	m.found("a restore with a bump")
 
-	etcdtest.OK(t, c.Member(2).LoseWrites(ctx, 195))
+	etcdtest.OK(t, c.Member(2).DropRevisions(ctx, 195))
 	m.reports("member_data_differs", "m2")
 	m.found("a member lacks keys", "member_data_differs m2")
 
@@ -154,7 +154,7 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, c.Put(t.Context(), 200, 1))
-	etcdtest.OK(t, c.Member(1).LoseWrites(t.Context(), 50))
+	etcdtest.OK(t, c.Member(1).DropRevisions(t.Context(), 50))
 	defer c.Load(t, 8, 10)()
 
 	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})

@@ -27,7 +27,7 @@ func TestRevisionBlocksNoRepair(t *testing.T) {
 	etcdtest.OK(t, c.Rewind(ctx, "", 0))
 	findings(1)
 	etcdtest.OK(t, c.Put(ctx, 20, 1))
-	etcdtest.OK(t, c.Member(2).LoseWrites(ctx, 10))
+	etcdtest.OK(t, c.Member(2).DropRevisions(ctx, 10))
 	findings(2)
 
 	replace(t, c, ours, "m2")
