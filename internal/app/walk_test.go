@@ -16,10 +16,12 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/oracle"
 )
 
 // TestWalk breaks and repairs members at random. After each step, metrics, JSON, page and
 // diagnose must agree with what was done, and no scrape on the way may report a split brain.
+// The oracle writes all the while, and must succeed if one of them says healthy.
 func TestWalk(t *testing.T) {
 	t.Parallel()
 	walk(t, 3, 8, uint64(time.Now().UnixNano()), time.Minute) // others use the machine, too
@@ -49,6 +51,10 @@ func walk(t *testing.T, members, steps int, seed uint64, limit time.Duration) {
 		random: rand.New(rand.NewPCG(seed, 0)), is: make([]condition, members), binary: build(t),
 	}
 	w.monitor = start(t, w.e.Endpoints())
+	w.judge = judge{
+		t: t, oracle: oracle.Start(t, w.e.Endpoints()), monitor: w.monitor, binary: w.binary,
+		diagnose: []string{"--endpoints=" + strings.Join(w.e.Endpoints(), ",")},
+	}
 	stop, done := make(chan struct{}), sync.WaitGroup{}
 	done.Go(func() { w.findSplitBrain(stop) })
 	defer done.Wait()
@@ -58,6 +64,7 @@ func walk(t *testing.T, members, steps int, seed uint64, limit time.Duration) {
 	for range steps {
 		did = append(did, w.step())
 		w.agree(limit, strings.Join(did, ", "))
+		etcdtest.OK(t, w.judge.oracle.WrongData())
 	}
 }
 
@@ -75,6 +82,7 @@ type walker struct {
 	random  *rand.Rand
 	is      []condition
 	binary  string
+	judge   judge
 }
 
 // step changes one member, and returns what was done.
@@ -188,6 +196,7 @@ func (w *walker) differences(want truth) []string {
 	}
 	var status struct {
 		HasQuorum *bool  `json:"has_quorum"`
+		Healthy   bool   `json:"healthy"`
 		Summary   string `json:"summary"`
 	}
 	_, body, _ := w.monitor.get("/api/v1/cluster/status")
@@ -202,7 +211,10 @@ func (w *walker) differences(want truth) []string {
 		wrong = append(wrong, "in JSON, the quorum is "+quorum)
 	}
 	_, page, _ := w.monitor.get("/")
-	report, _ := exec.CommandContext(w.t.Context(), w.binary, "diagnose", "--endpoints="+strings.Join(w.e.Endpoints(), ",")).Output() // the exit code depends on the health
+	report, unhealthy := exec.CommandContext(w.t.Context(), w.binary, "diagnose", "--endpoints="+strings.Join(w.e.Endpoints(), ",")).Output()
+	if metricsFace(s).healthy || status.Healthy || strings.Contains(page, `class="verdict" data-state="healthy"`) || unhealthy == nil {
+		w.judge.observe()
+	}
 	for face, text := range map[string]string{"JSON": status.Summary, "the page": page, "diagnose": strings.Join(strings.Fields(string(report)), " ")} {
 		for _, says := range []string{allWell, lost, noAnswers} {
 			if strings.Contains(text, says) != (says == want.says) {

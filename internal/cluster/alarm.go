@@ -15,8 +15,8 @@ const (
 	Corrupt = "CORRUPT"
 )
 
-// NoMember is the member of an alarm that names none. The periodic corruption check of etcd 3.5
-// always raises such an alarm, and the check after a compaction does so if no majority of the
+// NoMember is the member of an alarm that names none. The periodic corruption check of etcd 3.4
+// and 3.5 raises such an alarm, and the check after a compaction does so if no majority of the
 // members has the same data.
 const NoMember ID = 0
 

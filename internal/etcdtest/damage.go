@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -52,23 +51,6 @@ func (m *Member) ChangeValues(ctx context.Context, old, replacement string) erro
 			err = errors.Join(err, revisions.Put([]byte(k), v))
 		}
 		return err
-	})
-}
-
-// LoseWrites restarts the member without its last n writes, which it believes it has applied.
-// A crash could do that to etcd 3.5.0 to 3.5.2.
-func (m *Member) LoseWrites(ctx context.Context, n int) error {
-	return m.damage(ctx, func(revisions *bbolt.Bucket) error {
-		for range n {
-			last, _ := revisions.Cursor().Last()
-			if last == nil {
-				return fmt.Errorf("there are fewer than %d writes", n)
-			}
-			if err := revisions.Delete(slices.Clone(last)); err != nil {
-				return err
-			}
-		}
-		return nil
 	})
 }
 

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"time"
 
 	"go.etcd.io/bbolt"
 	"go.uber.org/zap"
@@ -38,16 +36,7 @@ func (c *Cluster) Rewind(ctx context.Context, path string, bump uint64) error {
 // DropRevisions restarts the member without its last n revisions, which it still counts as
 // applied. Releases 3.5.0 to 3.5.2 did that to themselves when they were killed under load.
 func (m *Member) DropRevisions(ctx context.Context, n uint64) error {
-	if err := m.Stop(ctx); err != nil {
-		return err
-	}
-
-	db, err := bbolt.Open(filepath.Join(m.dataDir, "member", "snap", "db"), 0o600, &bbolt.Options{Timeout: time.Minute})
-	if err != nil {
-		return fmt.Errorf("open the database of %s: %w", m.name, err)
-	}
-	err = db.Update(func(tx *bbolt.Tx) error {
-		keys := tx.Bucket([]byte("key")) // each key begins with its revision
+	return m.damage(ctx, func(keys *bbolt.Bucket) error { // each key begins with its revision
 		last, _ := keys.Cursor().Last()
 		if last == nil || binary.BigEndian.Uint64(last) <= n {
 			return fmt.Errorf("it has fewer than %d revisions", n)
@@ -59,8 +48,4 @@ func (m *Member) DropRevisions(ctx context.Context, n uint64) error {
 		}
 		return nil
 	})
-	if err = errors.Join(err, db.Close()); err != nil {
-		return fmt.Errorf("drop revisions of %s: %w", m.name, err)
-	}
-	return boot(ctx, m)
 }

@@ -61,7 +61,7 @@ func TestDataInDoubt(t *testing.T) {
 		t.Errorf("a backup in doubt has replaced %q: %v", removed, err)
 	}
 
-	etcdtest.OK(t, c.Member(0).LoseWrites(ctx, 2))
+	etcdtest.OK(t, c.Member(0).DropRevisions(ctx, 2))
 	if latest = save("", all[0], all[1]); latest.Endpoint != all[1] {
 		t.Errorf("the backup is from %s, which lacks writes", latest.Endpoint)
 	}

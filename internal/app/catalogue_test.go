@@ -1,0 +1,219 @@
+package app
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/oracle"
+)
+
+// releases are those of etcd that are supported. The last one is linked into the test binary.
+var releases = []string{"3.4", "3.5", "3.6", "3.7"}
+
+// TestCatalogue runs each fault of the catalogue that names a release for it.
+func TestCatalogue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts etcd")
+	}
+	t.Parallel()
+
+	binary := build(t)
+	for _, f := range catalogue {
+		if f.quick != "" {
+			t.Run(f.quick+"/"+f.name, func(t *testing.T) {
+				t.Parallel()
+				f.run(newTrial(t, binary, f.quick, f))
+			})
+		}
+	}
+}
+
+// TestSoakCatalogue runs every fault on every release, one at a time. ETCD_MONITOR_JUDGED names
+// another binary of etcd-monitor to judge, such as one from before a fault was fixed.
+func TestSoakCatalogue(t *testing.T) {
+	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
+		t.Skip("takes half an hour: run make soak")
+	}
+	binary := os.Getenv("ETCD_MONITOR_JUDGED")
+	if binary == "" {
+		binary = build(t)
+	}
+
+	for _, release := range releases {
+		for _, f := range catalogue {
+			if release >= f.since {
+				t.Run(release+"/"+f.name, func(t *testing.T) { f.run(newTrial(t, binary, release, f)) })
+			}
+		}
+	}
+}
+
+// trial is a cluster of three voting members, which has worked so far, with a monitor and a judge.
+type trial struct {
+	judge
+	e       *etcdtest.Cluster
+	release string
+}
+
+// patience is how long a fault or a repair may take to have its effect, on a busy machine.
+const patience = 90 * time.Second
+
+func newTrial(t *testing.T, binary, release string, f fault) *trial {
+	t.Helper()
+	o := f.cluster
+	o.Binary, o.LogLevel = etcdBinary(t, release), "error"
+	if f.flags != nil {
+		o.ExtraFlags = f.flags(release)
+	}
+	r := &trial{e: etcdtest.New(t, o), release: release}
+
+	voters := r.e.Endpoints()[:3]
+	endpoints := "--endpoints=" + strings.Join(voters, ",")
+	serve, diagnose := []string{endpoints}, []string{endpoints}
+	if f.hash {
+		serve, diagnose = append(serve, "--collector.hash", "--collector.hash.interval=10s"), append(diagnose, "--hash")
+	}
+	r.judge = judge{t: t, oracle: oracle.Start(t, voters), monitor: &scraped{t, run(t, binary, serve...).url}, binary: binary, diagnose: diagnose}
+
+	r.works("before the fault")
+	return r
+}
+
+func etcdBinary(t *testing.T, release string) string {
+	t.Helper()
+	if release == releases[len(releases)-1] {
+		return ""
+	}
+	return etcdtest.Binary(t, release)
+}
+
+func (r *trial) ok(err error) {
+	r.t.Helper()
+	etcdtest.OK(r.t, err)
+}
+
+// until calls wrong until it returns "", and ends the test with its last text if that takes too long.
+func (r *trial) until(when string, wrong func() string) {
+	r.t.Helper()
+	for limit := time.Now().Add(patience); ; {
+		text := wrong()
+		if text == "" {
+			return
+		}
+		if time.Now().After(limit) {
+			r.t.Fatalf("%s: %s", when, text)
+		}
+	}
+}
+
+// works waits until the oracle succeeds, and no face has anything against the cluster but its
+// speed. Without this, a monitor that never says healthy would pass.
+func (r *trial) works(when string) {
+	r.t.Helper()
+	r.until(when, func() string {
+		if err := r.oracle.Check(); err != nil {
+			return err.Error()
+		}
+
+		all := r.observe()
+		for name, f := range all {
+			slow := f.onlySlow || name == "page" && all["API"].onlySlow
+			if !f.healthy && !slow {
+				return fmt.Sprintf("a client works, but the faces are %+v", all)
+			}
+		}
+		return ""
+	})
+}
+
+// fails waits until the fault has made the oracle fail. From then on, no face may say healthy but
+// those that are blind to the fault, and the others must come to name one of the reasons.
+func (r *trial) fails(when string, reasons []string, blind ...string) {
+	r.t.Helper()
+	r.until(when, func() string {
+		if r.oracle.Check() == nil {
+			return "the fault has no effect on a client"
+		}
+		return ""
+	})
+
+	var all faces
+	r.until(when, func() string {
+		all = r.observe(blind...)
+		for _, name := range []string{"API", "diagnose"} {
+			named := slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(all[name].text, reason) })
+			if !named && !slices.Contains(blind, name) {
+				return fmt.Sprintf("%s does not say %q, but %q", name, reasons, all[name].text)
+			}
+		}
+		return ""
+	})
+	r.t.Logf("%s: %s", when, all["API"].text)
+}
+
+// ctl runs a command of etcd-monitor ctl on the cluster.
+func (r *trial) ctl(args ...string) (string, error) {
+	out, err := exec.CommandContext(r.t.Context(), r.binary, slices.Concat([]string{"ctl"}, args, r.diagnose[:1])...).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("ctl %s: %w\n%s", strings.Join(args, " "), err, out)
+	}
+	return string(out), err
+}
+
+func (r *trial) mustCtl(args ...string) string {
+	r.t.Helper()
+	out, err := r.ctl(args...)
+	r.ok(err)
+	return out
+}
+
+// follower returns a member that is not the leader.
+func (r *trial) follower() *etcdtest.Member { return r.e.Member((r.leader().Index() + 1) % 3) }
+
+func (r *trial) leader() *etcdtest.Member {
+	r.t.Helper()
+	i, err := r.e.WaitLeader(r.t.Context())
+	r.ok(err)
+	return r.e.Member(i)
+}
+
+// withRules starts a Prometheus with both bundled rule files, and waits until they have been
+// evaluated on several scrapes of the monitor and of the members.
+func (r *trial) withRules() *prometheus {
+	r.t.Helper()
+	text := adapt(r.t, "members.yml", strings.TrimPrefix(r.monitor.url, "http://"), "3s")
+	p := servePrometheus(r.t, strings.Replace(text, "evaluation_interval: 10s", "evaluation_interval: 3s", 1))
+	etcdtest.Eventually(r.t, patience, "three scrapes of each target", func() bool {
+		return p.query(`count(sum_over_time(up[5m]) >= 3)`)[""] == "4"
+	})
+
+	now := time.Now().Unix()
+	etcdtest.Eventually(r.t, patience, "the rules are evaluated", func() bool {
+		return len(p.query(fmt.Sprintf(`timestamp(ALERTS{alertname="EtcdMonitorWatchdog"}) > %d`, now+3))) == 1
+	})
+	return p
+}
+
+// smallDisk moves the data of a member to a file system of its own, and returns a file on it.
+func (r *trial) smallDisk(m *etcdtest.Member) (file string) {
+	r.t.Helper()
+	dir := m.DataDir()
+	r.ok(m.Stop(r.t.Context()))
+	r.ok(os.Rename(dir, dir+".old"))
+	r.ok(os.Mkdir(dir, 0o700))
+	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=160m,mode=700", "none", dir).CombinedOutput(); err != nil {
+		r.t.Skipf("*** NOT TESTED: only root can mount a small disk: %s ***", out)
+	}
+	r.t.Cleanup(func() { r.ok(exec.Command("umount", "-l", dir).Run()) })
+
+	r.ok(os.CopyFS(dir, os.DirFS(dir+".old")))
+	r.ok(m.Restart(r.t.Context()))
+	return filepath.Join(dir, "filler")
+}

@@ -1,0 +1,214 @@
+// Package oracle tells tests whether a cluster works, as an application would find out: it writes
+// through every member, reads through all of them, and remembers what was acknowledged.
+//
+// It imports nothing of etcd-monitor, so that it cannot share a mistake with what it judges.
+package oracle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// Value begins each value that the oracle writes.
+const Value = "acknowledged"
+
+const (
+	prefix = "/oracle/"
+	pause  = 500 * time.Millisecond // between two checks
+	// timeout limits a request. It is longer than an election, and than a hiccup of a busy machine.
+	timeout = 6 * time.Second
+)
+
+// ErrWrongData means that a member has answered, but without something that was acknowledged.
+var ErrWrongData = errors.New("wrong data")
+
+// Oracle checks a cluster again and again, until the test ends.
+type Oracle struct {
+	t       testing.TB
+	members []*clientv3.Client
+	checks  int // that have begun
+
+	mu           sync.Mutex
+	ended        *sync.Cond       // a check has ended, or the test
+	acknowledged map[string]write // by key; no key is written twice
+	last         result
+	passed       time.Time // when the last successful check ended
+	wrongData    error     // the first one
+}
+
+// write is what the cluster has promised about a key.
+type write struct {
+	value    string
+	revision int64
+}
+
+type result struct {
+	began time.Time
+	err   error
+}
+
+// Start starts an oracle with one endpoint for each voting member.
+func Start(t testing.TB, endpoints []string) *Oracle {
+	t.Helper()
+	o := &Oracle{t: t, acknowledged: map[string]write{}}
+	o.ended = sync.NewCond(&o.mu)
+	for _, endpoint := range endpoints {
+		// By default, gRPC would wait for up to two minutes before it notices that a member is back.
+		soon := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1, MaxDelay: pause}, MinConnectTimeout: timeout}
+		c, err := clientv3.New(clientv3.Config{
+			Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithConnectParams(soon)},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() }) // it only reports that its context has ended
+		o.members = append(o.members, c)
+	}
+
+	var running sync.WaitGroup
+	running.Go(func() { o.run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return o
+}
+
+// FailedSince returns the error of the last check if none has succeeded since that time, and
+// nil otherwise. Before it returns an error, it waits for a check that begins after the call.
+func (o *Oracle) FailedSince(from time.Time) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for called := time.Now(); !o.passed.After(from); o.ended.Wait() {
+		if o.last.began.After(called) || o.t.Context().Err() != nil {
+			return o.last.err
+		}
+	}
+	return nil
+}
+
+// Check returns the result of a check that begins after the call.
+func (o *Oracle) Check() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for called := time.Now(); !o.last.began.After(called) && o.t.Context().Err() == nil; {
+		o.ended.Wait()
+	}
+	return o.last.err
+}
+
+// WrongData returns the first error with ErrWrongData that a check has had, or nil.
+func (o *Oracle) WrongData() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.wrongData
+}
+
+// Forget accepts that what was acknowledged so far is lost, as a user does who restores a backup.
+func (o *Oracle) Forget() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	clear(o.acknowledged)
+}
+
+func (o *Oracle) run(ctx context.Context) {
+	for {
+		began := time.Now()
+		err := o.check(ctx)
+
+		o.mu.Lock()
+		o.last = result{began, err}
+		if err == nil {
+			o.passed = time.Now()
+		}
+		if o.wrongData == nil && errors.Is(err, ErrWrongData) {
+			o.wrongData = err
+		}
+		o.ended.Broadcast()
+		o.mu.Unlock()
+
+		if ctx.Err() != nil {
+			return
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done(): // one more check fails at once, and wakes those who wait
+		}
+	}
+}
+
+// check writes a new key through every member. Then each member that has answered must return all
+// keys that were ever acknowledged. One whose write has failed may or may not exist.
+func (o *Oracle) check(ctx context.Context) error {
+	o.checks++
+	writes := o.each(ctx, func(ctx context.Context, i int) error {
+		key := fmt.Sprintf("%s%d/%d", prefix, o.checks, i)
+		value := Value + " " + key
+		r, err := o.members[i].Put(ctx, key, value)
+		if err != nil {
+			return fmt.Errorf("write: %w", err)
+		}
+
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.acknowledged[key] = write{value, r.Header.Revision}
+		return nil
+	})
+
+	o.mu.Lock()
+	expected := maps.Clone(o.acknowledged)
+	o.mu.Unlock()
+	reads := o.each(ctx, func(ctx context.Context, i int) error {
+		if errors.Is(writes[i], context.DeadlineExceeded) {
+			return nil // the check has failed already, and would wait as long again
+		}
+		return readBack(ctx, o.members[i], expected)
+	})
+	return errors.Join(append(writes, reads...)...)
+}
+
+// each calls do for all members at once, and returns the errors by member.
+func (o *Oracle) each(ctx context.Context, do func(ctx context.Context, member int) error) []error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	errs := make([]error, len(o.members))
+	var all sync.WaitGroup
+	for i, c := range o.members {
+		all.Go(func() {
+			if err := do(ctx, i); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", c.Endpoints()[0], err)
+			}
+		})
+	}
+	all.Wait()
+	return errs
+}
+
+func readBack(ctx context.Context, member *clientv3.Client, expected map[string]write) error {
+	r, err := member.Get(ctx, prefix, clientv3.WithPrefix())
+	if err != nil {
+		return fmt.Errorf("read: %w", err)
+	}
+
+	found := make(map[string]write, len(r.Kvs))
+	for _, kv := range r.Kvs {
+		found[string(kv.Key)] = write{string(kv.Value), kv.ModRevision}
+	}
+	for key, want := range expected {
+		if got := found[key]; got != want {
+			return fmt.Errorf("%w: %s is %q at revision %d, but %q was acknowledged at %d", ErrWrongData, key, got.value, got.revision, want.value, want.revision)
+		}
+	}
+	return nil
+}
