@@ -134,6 +134,21 @@ var queryRules = []rule{
 		}
 		return out
 	}, query(`rate(sum(etcd_monitor_cluster_up{cluster=~"$cluster"})[5m:])`)},
+	{"a panel that reads classic buckets reads the native histogram too", func(k known, d *grafanatest.Dashboard) []string {
+		var out []string
+		for _, p := range d.Drawn() {
+			var all []selector
+			for _, t := range p.Targets {
+				all = append(all, selectors(t.Expr)...)
+			}
+			for _, s := range all {
+				if !slices.ContainsFunc(all, func(native selector) bool { return native.metric == s.family(k) && native.matchers == s.matchers }) {
+					out = append(out, p.Title+": "+s.metric)
+				}
+			}
+		}
+		return out
+	}, query(`sum by (le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster=~"$cluster"}[$__rate_interval]))`)},
 	{"thresholds exist", eachSelector(func(_ known, s selector) string {
 		m := regexp.MustCompile(`name="(\w+)"`).FindStringSubmatch(s.matchers)
 		if s.metric == "etcd_monitor_threshold" && (m == nil || !slices.Contains(config.ThresholdNames(), m[1])) {

@@ -440,13 +440,15 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Only the leader sends heartbeats. If they are late, it is overloaded.
+      # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
+      # for slow reads, `for` has an extra minute: the burst of one election may span
+      # several scrapes.
       - alert: EtcdServerHeartbeatSendFailures
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_heartbeat_send_failures_total[5m]) > 5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-        for: 5m
+        for: 6m
         labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
         annotations:
           summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
@@ -477,7 +479,7 @@ groups:
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_slow_read_indexes_total[5m]) > 5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-        for: 5m
+        for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
         annotations:
           summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'

@@ -65,6 +65,9 @@ func (s storage) store(text string) (out string, changed int) {
 	}
 
 	tests := strings.Split(text, nextTest)
+	if strings.Contains(text, "- name: 'nothing but normal days'") {
+		tests = append(tests[:1], byJob(tests[1])...)
+	}
 	for i, test := range tests {
 		rest, all := histogramsOf(test)
 		if s.classic {
@@ -84,6 +87,21 @@ func (s storage) store(text string) (out string, changed int) {
 		tests[i] = strings.Replace(rest, "    input_series:\n", "    input_series:\n"+added, 1)
 	}
 	return strings.Join(tests, nextTest), changed
+}
+
+var jobLabel = regexp.MustCompile(`\bjob="[^"]*"`)
+
+// byJob makes a test of each job in one that expects nothing. promtool allows a query 10 000
+// samples, and a native histogram counts as several.
+func byJob(test string) []string {
+	var tests []string
+	for _, job := range slices.Compact(slices.Sorted(slices.Values(jobLabel.FindAllString(test, -1)))) {
+		lines := slices.DeleteFunc(slices.Collect(strings.Lines(test)), func(line string) bool {
+			return inputSeries.MatchString(line) && !strings.Contains(line, job)
+		})
+		tests = append(tests, strings.Join(lines, ""))
+	}
+	return tests
 }
 
 // histogramsOf takes the classic histograms out of a test.

@@ -101,6 +101,11 @@ func quietDaysAreQuiet(t *testing.T, every time.Duration, s storage) {
 			tests[i] = rescraped(tests[i], every, length, length)
 		}
 		text, _ := s.store(strings.Join(tests, nextTest))
+		if 2*every > 3*time.Minute {
+			// An outage of a little more than one interval can hit two scrapes, and then looks like
+			// one of two intervals, which is longer than the three minutes that a reboot may take.
+			text = strings.ReplaceAll(text, `severity!="none"`, `severity!="none",kind!="member_down"`)
+		}
 		promtool(t, append([]string{"test", "rules"}, withRules(t, bundled(t), filepath.Base(file), text)...)...)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -79,7 +80,7 @@ func different(original, changed string) string {
 	before := strings.Split(original, nextTest)
 	var kept []string
 	for i, test := range strings.Split(changed, nextTest) {
-		if i == 0 || test != before[i] {
+		if i == 0 || !slices.Contains(before, test) {
 			kept = append(kept, test)
 		}
 	}

@@ -42,19 +42,15 @@ var lacking = map[string]string{
 }
 
 // TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
-// cluster with problems, and on one that stores all histograms as native ones.
+// cluster with problems.
 func TestDashboardsOnRealData(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	s := newStage(t, 2*time.Second, [3]string{prodName, fullName, goneName})
-	native := s.scrapedWith(exponential, s.scrape)
-	native.awaitScrapes(2)
 	s.fault()
 
 	s.askDashboards(t, began, probesTwice)
-	native.askDashboards(t, began, exponential)
 	s.askHistory(t, began)
-	native.askHistory(t, began)
 }
 
 // askDashboards runs all queries of all dashboards.

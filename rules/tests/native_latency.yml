@@ -209,8 +209,8 @@ tests:
       - {series: 'etcd_server_heartbeat_send_failures_total{instance="10.0.0.8:2379",job="east"}', values: '0+0.5x80'}
       - {series: 'etcd_server_heartbeat_send_failures_total{instance="10.0.0.9:2379",job="east"}', values: '0x9 100x70'}
     promql_expr_test:
-      - {eval_time: 9m30s, expr: 'ALERTS{alertname="EtcdServerHeartbeatSendFailures",alertstate="firing",severity="warning"}', exp_samples: []}
-      - eval_time: 10m
+      - {eval_time: 10m30s, expr: 'ALERTS{alertname="EtcdServerHeartbeatSendFailures",alertstate="firing",severity="warning"}', exp_samples: []}
+      - eval_time: 11m
         expr: ALERTS{alertname="EtcdServerHeartbeatSendFailures",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerHeartbeatSendFailures",alertstate="firing",cluster="prod",instance="prod/m1",member="m1",pod="etcd-1",via="proxy",severity="warning",origin="native",kind="heartbeat_send_failures",type="high_latency"}'}
@@ -246,8 +246,8 @@ tests:
       - {series: 'etcd_server_slow_read_indexes_total{instance="10.0.0.8:2379",job="east"}', values: '0+0.5x80'}
       - {series: 'etcd_server_slow_read_indexes_total{instance="10.0.0.9:2379",job="east"}', values: '0x9 100x70'}
     promql_expr_test:
-      - {eval_time: 9m30s, expr: 'ALERTS{alertname="EtcdServerSlowReadIndex",alertstate="firing",severity="warning"}', exp_samples: []}
-      - eval_time: 10m
+      - {eval_time: 10m30s, expr: 'ALERTS{alertname="EtcdServerSlowReadIndex",alertstate="firing",severity="warning"}', exp_samples: []}
+      - eval_time: 11m
         expr: ALERTS{alertname="EtcdServerSlowReadIndex",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerSlowReadIndex",alertstate="firing",cluster="prod",instance="prod/m1",member="m1",pod="etcd-1",via="proxy",severity="warning",origin="native",kind="slow_read_index",type="high_latency"}'}
@@ -445,3 +445,15 @@ tests:
           - {value: 1, labels: 'etcd_server:request_duration_measured{cluster="extensive"}'}
           - {value: 1, labels: 'etcd_server:request_duration_measured{cluster="new"}'}
           - {value: 0, labels: 'etcd_server:request_duration_measured{cluster="new",via="proxy"}'}
+
+  - name: two slow read-only transactions per second
+    interval: 30s
+    input_series:
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="c",instance="1",job="etcd",type="ReadonlyTxn",success="true",le="1.024"}', values: '0x30'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="c",instance="1",job="etcd",type="ReadonlyTxn",success="true",le="2.048"}', values: '0+60x30'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="c",instance="1",job="etcd",type="ReadonlyTxn",success="true",le="+Inf"}', values: '0+60x30'}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: ALERTS{alertname="EtcdServerGRPCRequestsSlow",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerGRPCRequestsSlow",alertstate="firing",cluster="c",method="ReadonlyTxn",severity="warning",origin="native",kind="latency_high",type="high_latency"}'}
