@@ -145,13 +145,16 @@ func (in *input) print(stderr io.Writer, warnings []config.Warning) {
 // that is called etcd-monitor.
 var serviceLink = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\d+_.+)=|_PORT=(tcp|udp|sctp)://`)
 
+// ofMakefile matches the variables that steer our own build and tests, which run this program.
+var ofMakefile = regexp.MustCompile(`^ETCD_MONITOR_(TOOLS|SOAK|SEED|RECORD_RELEASE|ETCD_\d+)=`)
+
 // unknownVariables returns a warning for each ETCD_MONITOR_ variable that no command has.
 func unknownVariables(environ []string) []config.Warning {
 	var known []string
 	var list []config.Warning
 	for _, v := range environ {
 		name, value, _ := strings.Cut(v, "=")
-		if !strings.HasPrefix(name, "ETCD_MONITOR_") || value == "" || serviceLink.MatchString(v) {
+		if !strings.HasPrefix(name, "ETCD_MONITOR_") || value == "" || serviceLink.MatchString(v) || ofMakefile.MatchString(v) {
 			continue
 		}
 		if known == nil {

@@ -304,6 +304,9 @@ func (a *assessment) member(m *Member) {
 		a.add("member_unstarted", Warning, m.Label, "EtcdMemberUnstarted", "Member %s was added and has never started.", m.Label)
 	case IsFalse(m.Up):
 		a.add("member_down", Warning, m.Label, "EtcdMemberDown", "Member %s does not answer.", m.Label)
+	case IsTrue(m.Partition) && !IsTrue(a.Verdict.HasQuorum): // No read shows which of the two it is.
+		a.add("partition_suspected", Warning, m.Label, "EtcdNetworkPartition",
+			"Member %s answers, but appears to be cut off from its peers, unless their disks stand still.", m.Label)
 	case IsTrue(m.Partition):
 		a.add("partition_suspected", Warning, m.Label, "EtcdNetworkPartition",
 			"Member %s answers, but appears to be cut off from its peers.", m.Label)
