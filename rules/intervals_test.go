@@ -178,7 +178,8 @@ func rescraped(test string, every, steady, end time.Duration) string {
 		if known := int(steady/step) + 1; len(c.values) >= known {
 			c.values, c.continues = c.values[:known], true
 		}
-		moment := time.Duration(crc32.ChecksumIEEE([]byte(instanceLabel.FindString(m[2])))) % (every / tick) * tick
+		ticks := int64(crc32.ChecksumIEEE([]byte(instanceLabel.FindString(m[2])))) % int64(every/tick)
+		moment := time.Duration(ticks) * tick
 		out.WriteString(input(m[1], m[2], scrapes(every, moment, end, c.at)))
 	}
 	return out.String()

@@ -171,7 +171,7 @@ func TestPromiseOfJSON(t *testing.T) {
 	fields := promise.Offer{}
 	for _, command := range jsonCommands {
 		args := strings.Fields("etcd-monitor ctl -w json --command-timeout=1m --endpoints=" + c.Member(0).ClientURL() + " " + command.name)
-		for _, word := range strings.Fields(command.args) {
+		for word := range strings.FieldsSeq(command.args) {
 			args = append(args, os.Expand(word, func(name string) string { return words[name] }))
 		}
 		text := command.run(t, args)

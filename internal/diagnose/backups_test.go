@@ -19,6 +19,7 @@ func TestBackupsInReport(t *testing.T) {
 		"a.db: it is empty":              {Backups: &fleet.Backups{OK: true, State: backup.State{LeftOut: many}}},
 		"2 more":                         {Backups: &fleet.Backups{OK: true, State: backup.State{Unread: many}}},
 		"warning   records endanger k3s": {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
+
 		"etcd-monitor ctl snapshot check '/my snapshots/a'": {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
 	} {
 		var out strings.Builder

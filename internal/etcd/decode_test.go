@@ -127,8 +127,13 @@ func TestAlarmsOfEveryVersion(t *testing.T) {
 		`memberID:1 alarm:` + strings.Repeat("X", 1000),
 	})
 	want := []cluster.Alarm{
-		{Member: 9372538179322589801, Type: "NOSPACE"}, {Member: 9372538179322589801, Type: "CORRUPT"},
-		{Type: "CORRUPT"}, {Type: "NOSPACE"}, {Type: "NOSPACE"}, {Member: 1, Type: "3"}, {Member: 1, Type: strings.Repeat("X", 32)},
+		{Member: 9372538179322589801, Type: "NOSPACE"},
+		{Member: 9372538179322589801, Type: "CORRUPT"},
+		{Type: "CORRUPT"},
+		{Type: "NOSPACE"},
+		{Type: "NOSPACE"},
+		{Member: 1, Type: "3"},
+		{Member: 1, Type: strings.Repeat("X", 32)},
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)

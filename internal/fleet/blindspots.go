@@ -29,7 +29,7 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, w Watch) []cluster.Bli
 	_, kubernetesKnown := v.Kubernetes.Get()
 	spots = slices.DeleteFunc(spots, func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectKubernetes && (kubernetesKnown || !w.Digest) ||
-			b.Subject == cluster.SubjectWriteProbe && !(w.Probe.Enabled && w.Probe.Write)
+			b.Subject == cluster.SubjectWriteProbe && (!w.Probe.Enabled || !w.Probe.Write)
 	})
 	return cluster.SortedBlindSpots(spots)
 }

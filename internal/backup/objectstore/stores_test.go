@@ -199,9 +199,9 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 func TestSlowTransfer(t *testing.T) {
 	impatient(t)
 	content := noise(11)
-	var ctx context.Context
+	var sent *http.Request
 	transport := watched{roundTrip(func(r *http.Request) (*http.Response, error) {
-		ctx = r.Context()
+		sent = r
 		got, err := io.ReadAll(slowly{r.Body})
 		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(slowly{bytes.NewReader(got)})}, err
 	})}
@@ -210,8 +210,8 @@ func TestSlowTransfer(t *testing.T) {
 	request.Header.Set("Range", "bytes=0-")
 	answer, err := transport.RoundTrip(request)
 	etcdtest.OK(t, err)
-	if got, err := io.ReadAll(answer.Body); err != nil || !bytes.Equal(got, content) || ctx.Err() != nil {
-		t.Errorf("%d bytes, %v, %v", len(got), err, context.Cause(ctx))
+	if got, err := io.ReadAll(answer.Body); err != nil || !bytes.Equal(got, content) || sent.Context().Err() != nil {
+		t.Errorf("%d bytes, %v, %v", len(got), err, context.Cause(sent.Context()))
 	}
 	etcdtest.OK(t, answer.Body.Close())
 }
