@@ -6,39 +6,62 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
+	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
-// resident runs a benchmark with ops reads, and returns its peak memory in MiB.
-func resident(t *testing.T, endpoint, engine string, ops int) float64 {
+// resident runs a benchmark with ops reads, and returns its peak memory in MiB. It is the program as
+// it is released: this test binary needs 100 MiB to start with the race detector. The peak is read
+// while it runs, because the one that Linux reports at its end is at least that of its parent.
+func resident(t *testing.T, program, endpoint, engine string, ops int) (peak float64) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], strings.Fields(fmt.Sprintf(
+	var out strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, strings.Fields(fmt.Sprintf(
 		"benchmark read --serializable --key-space=1000 --engine=%s --ops=%d --endpoints=%s", engine, ops, endpoint))...)
-	cmd.Env = append(os.Environ(), "RUN_AS_PROGRAM=1")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	cmd.Stdout, cmd.Stderr = &out, &out
+	etcdtest.OK(t, cmd.Start())
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+
+	for ticks := time.Tick(10 * time.Millisecond); ; {
+		select {
+		case err := <-ended:
+			if err != nil || peak == 0 {
+				t.Fatalf("%v, with %.0f MiB\n%s", err, peak, &out)
+			}
+			return peak
+		case <-ticks:
+			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)) // it may have ended
+			_, line, _ := strings.Cut(string(status), "VmHWM:")
+			var kiB float64
+			if _, err := fmt.Sscan(line, &kiB); err == nil {
+				peak = max(peak, kiB/1024)
+			}
+		}
 	}
-	usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
-	if !ok {
-		t.Fatal("no resource usage")
-	}
-	return float64(usage.Maxrss) / 1024
+}
+
+func releasedProgram(t *testing.T) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "etcd-monitor")
+	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, file))
+	return file
 }
 
 // TestBenchmarkMemory: latencies are kept in histograms, so ten times as many
 // operations need no more memory.
 func TestBenchmarkMemory(t *testing.T) {
-	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
-	few := resident(t, c.Member(0).Endpoint(), "h2", 10_000)
-	many := resident(t, c.Member(0).Endpoint(), "h2", 100_000)
+	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), releasedProgram(t)
+	few := resident(t, program, c.Member(0).Endpoint(), "h2", 10_000)
+	many := resident(t, program, c.Member(0).Endpoint(), "h2", 100_000)
 	t.Logf("10 000 reads: %.0f MiB, 100 000: %.0f MiB", few, many)
-	// The heap size varies by several MiB, and the race detector needs about 50
-	// MiB. TestSoakBenchmarkMemory is more precise.
-	if many > few+16 || many > 128 {
+	// The heap size varies by several MiB.
+	if many > few+16 || many > 100 {
 		t.Errorf("10 000 reads take %.0f MiB, 100 000 take %.0f", few, many)
 	}
 }
@@ -48,9 +71,9 @@ func TestSoakBenchmarkMemory(t *testing.T) {
 	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
 		t.Skip("takes long: make soak")
 	}
-	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), releasedProgram(t)
 	for _, engine := range []string{"h2", "grpc"} {
-		many := resident(t, c.Member(0).Endpoint(), engine, 10_000_000)
+		many := resident(t, program, c.Member(0).Endpoint(), engine, 10_000_000)
 		t.Logf("%s: 10 million reads in %.0f MiB", engine, many)
 		if many > 100 {
 			t.Errorf("%s: 10 million reads take %.0f MiB", engine, many)

@@ -207,7 +207,7 @@ func (m *monitor) findStalls(ctx context.Context, w Watch) []cluster.Stall {
 // stallDigests returns the members' own metrics, if they are monitored. If fresh is set, it reads
 // them first.
 func (m *monitor) stallDigests(ctx context.Context, w Watch, fresh bool) map[cluster.ID]cluster.Digest {
-	if !w.Digest {
+	if cfg, _ := m.settings(); !w.Digest || cfg.NoMemberMetrics {
 		return nil
 	}
 	if fresh {

@@ -256,14 +256,19 @@ func probesBesideScrapes(t *testing.T, e *etcdtest.Cluster) {
 	c := watch(t, e.Endpoints())
 	wantHealthy(t, c, 3)
 	s, stop := probe(t, c, often)
+
+	// On a busy machine, rounds may leave a slot without a sample, and then a probe is right.
+	uncovered, previous := 0, time.Now()
 	etcdtest.Eventually(t, startsWithin, "thirty serializable samples", func() bool {
+		began := time.Now()
 		wantHealthy(t, c, 3)
+		uncovered, previous = uncovered+int(time.Since(previous)/slot), began
 		n, _ := s.total(OpReadSerializable)
 		return n >= 30
 	})
 	stop()
-	if n, _ := s.total(OpReadLinearizable); n > 5 {
-		t.Errorf("%d linearizable probes, although rounds already provide the samples", n)
+	if n, _ := s.total(OpReadLinearizable); n > 5+3*uncovered {
+		t.Errorf("%d linearizable probes, although rounds provided the samples of all but %d slots", n, uncovered)
 	}
 }
 
