@@ -68,6 +68,7 @@ remediation:
 			o.Clusters[i].Operations.Enabled = true
 		}
 		o.Watch.HealthInterval, o.Watch.MetricsInterval = time.Second, time.Second
+		o.Watch.Digest = true // a remedy waits until it knows that no backup is being taken
 		o.Web.ListenAddresses = []string{address}
 		o.Identity = p.identity(t, base, "hush")
 		o.Identity.OIDC.ClientID, o.Identity.OIDC.Audience = "operations", "operations"
