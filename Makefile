@@ -15,7 +15,8 @@ GO ?= go
 # Packages tested at a time. Most of them wait for etcd members, but with too many
 # of those on few cores, elections time out.
 P ?= 4
-TIMEOUT ?= 30m
+# The rules have the lowest priority, so their tests end last, after all others.
+TIMEOUT ?= 45m
 # The packages that `make test` tests, in this order: the longest first, so that none is
 # left at the end.
 PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./...

@@ -363,15 +363,16 @@ groups:
       # Counts the minutes in which the longest sync was in a bucket above 1.024 s, because
       # one stall may hold up several syncs. Unlike increase(), the difference counts each
       # sync once, at any scrape interval. Minutes with a restart are left out, and those
-      # in which a defragmentation or a snapshot had started and not ended before.
+      # in which a defragmentation or a snapshot had started and not ended before. Three
+      # buckets are enough for that, and the others would be most of what the query loads.
       - alert: EtcdServerMemberStalling
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             count_over_time((
               (
                 histogram_quantile(1,
-                  last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket[5m])
-                  - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket[5m] offset 1m)
+                  last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m])
+                  - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m] offset 1m)
                 ) > 1.5
                 or histogram_quantile(1,
                   last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
