@@ -119,6 +119,7 @@ manifests: ## generate deploy/kubernetes/*.yaml from the chart
 .PHONY: tools etcd-versions
 tools: etcd-versions # the programs that tests run
 	@for t in promtool prometheus amtool alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
+	@tools/etcd-versions.sh --clients 3.6
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
 	@tools/timescale.sh || echo "*** NO TIMESCALEDB: writing history to it will not be tested ***" >&2
 
@@ -160,7 +161,7 @@ record-release: ## record what this version offers, and later ones must keep, in
 
 docs: golden ## regenerate docs/ from the code (the same tests write both)
 
-.PHONY: bench bench-compare loadtest soak faults fuzz coverage
+.PHONY: bench bench-compare loadtest drills soak faults fuzz coverage
 bench: ## run the micro benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
@@ -172,6 +173,9 @@ bench-compare: build ## compare the benchmark with etcd's own: CPU and throughpu
 
 loadtest: ## measure the latency of the API, with a quorum and without (a minute, on an idle machine)
 	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/app
+
+drills: tools ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
+	ETCD_MONITOR_DRILLS=all $(GO) test -count 1 -timeout 2h -run '^TestDrills$$/$(DRILLS)' ./internal/drill
 
 soak: tools ## run the long tests (TestSoak*)
 	@# No race detector: the members of the current etcd run in the test binary, and would be ten times slower.

@@ -2,7 +2,8 @@
 # Installs older releases of etcd for tests into a cache. Prints the paths of the
 # requested ones (3.4, 3.5, 3.6; all by default), one per line, and progress to
 # standard error. With --cached, it installs nothing and prints only what is
-# cached.
+# cached. With --clients, it installs etcdctl and etcdutl of 3.5, 3.6 or 3.7
+# instead, and prints their directory.
 #
 # 3.5 and 3.6 are built from the versions that tools/etcd35 and tools/etcd36 pin.
 # 3.4 does not build with a current Go and comes from Debian; without apt-get, it
@@ -52,6 +53,23 @@ build() { # RELEASE-WITHOUT-DOT
 	echo "$path"
 }
 
+clients() { # RELEASE
+	local module=$here/etcd${1/./} version dir tmp program
+	[[ $1 == 3.7 ]] && module=$here/.. # the release that etcd-monitor itself is built with
+	version=$(sed -n 's|.*go\.etcd\.io/etcd/etcdctl/v3 v\([0-9.]*\).*|\1|p' "$module/go.mod")
+	dir=$cache/etcd-$version/clients
+	for program in etcdctl etcdutl; do
+		[[ -x $dir/$program ]] || lock
+		[[ -x $dir/$program ]] && continue
+		say "building $program $version"
+		tmp=$(mktemp -d "$cache/.build.XXXXXX")
+		(cd "$module" && GOWORK=off GOFLAGS= "$here/compile.sh" -o "$tmp/$program" "go.etcd.io/etcd/$program/v3")
+		install_binary "$tmp/$program" "$dir/$program"
+		rm -rf "$tmp"
+	done
+	echo "$dir"
+}
+
 unpack() {
 	local path=$cache/etcd-$debian_version/etcd tmp
 	if [[ ! -x $path ]]; then
@@ -96,6 +114,10 @@ if [[ ${1:-} == --cached ]]; then
 	shift
 fi
 mkdir -p "$cache"
+if [[ ${1:-} == --clients ]]; then
+	clients "${2:?the release: 3.5, 3.6 or 3.7}"
+	exit
+fi
 [[ $# -gt 0 ]] || set -- 3.4 3.5 3.6
 for release; do
 	case $release in

@@ -1,0 +1,99 @@
+package drill
+
+import (
+	"regexp"
+	"strings"
+)
+
+// section is the text below a heading of a runbook, up to the next heading of any level.
+type section struct {
+	anchor string
+	blocks [][]string // the commands of each sh block
+}
+
+var (
+	notInAnchor = regexp.MustCompile(`[^a-z0-9 -]`)
+	openingSh   = regexp.MustCompile("^ *(?:\\d+\\. |\\* )?```sh$")
+)
+
+// sections returns the sections of a runbook that have commands.
+func sections(page string) []section {
+	var all []section
+	var anchor string
+	var block *strings.Builder // nil outside of sh blocks
+	for line := range strings.Lines(page) {
+		line = strings.TrimSuffix(line, "\n")
+		switch {
+		case block == nil && openingSh.MatchString(line):
+			block = &strings.Builder{}
+		case block == nil && strings.HasPrefix(line, "#"):
+			heading := strings.ToLower(strings.TrimLeft(line, "# "))
+			anchor = strings.ReplaceAll(notInAnchor.ReplaceAllString(heading, ""), " ", "-")
+		case block == nil:
+		case strings.TrimSpace(line) != "```":
+			block.WriteString(line + "\n")
+		default:
+			if len(all) == 0 || all[len(all)-1].anchor != anchor {
+				all = append(all, section{anchor: anchor})
+			}
+			last := &all[len(all)-1]
+			last.blocks = append(last.blocks, split(block.String()))
+			block = nil
+		}
+	}
+	return all
+}
+
+var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
+
+// split returns the commands of a script. A command is a line, unless it is continued with a
+// backslash or a pipe, or defines a function.
+func split(script string) []string {
+	var commands []string
+	var open string
+	for line := range strings.Lines(script) {
+		line = strings.TrimSpace(line)
+		if open == "" && (line == "" || line[0] == '#') {
+			continue
+		}
+
+		open += line + "\n"
+		continued := strings.HasSuffix(line, `\`) || strings.HasSuffix(line, "|")
+		inFunction := functionHead.MatchString(open) && !strings.HasSuffix(line, "}")
+		if !continued && !inFunction {
+			commands = append(commands, strings.TrimSpace(open))
+			open = ""
+		}
+	}
+	return commands
+}
+
+var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?((?:export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|df|mv|cp|chown|mkdir) ).*)$`)
+
+// Printed returns the lines of an output that are commands, in their order.
+func Printed(output string) []string {
+	var commands []string
+	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {
+		commands = append(commands, m[1])
+	}
+	return commands
+}
+
+// Step is a numbered step, as `repair quorum` and `snapshot restore` print it.
+type Step struct {
+	Text     string
+	Commands []string // for systemd
+}
+
+var stepNumber = regexp.MustCompile(`(?m)^# \d+\. `)
+
+// Steps returns the numbered steps of an output.
+func Steps(output string) []Step {
+	var steps []Step
+	for _, part := range stepNumber.Split(output, -1)[1:] {
+		part, _, _ = strings.Cut(part, "# With kubeadm, instead:")
+		text, script, _ := strings.Cut(part, "\n")
+		steps = append(steps, Step{text, split(script)})
+	}
+	return steps
+}
