@@ -204,8 +204,7 @@ func severityOf(route *yaml.Node) string {
 // channels. Without any, the catch-all receiver handles the severity.
 func (r *renderer) channels(route *yaml.Node, channels []string) {
 	if len(channels) == 0 {
-		drop(route, "routes")
-		return
+		channels = []string{r.catchAll()}
 	}
 	channels = slices.SortedFunc(slices.Values(channels), func(a, b string) int {
 		return cmp.Compare(slices.Index(config.Channels, a), slices.Index(config.Channels, b))

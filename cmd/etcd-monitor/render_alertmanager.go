@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -64,11 +65,28 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if guessed && alerts.Console.Enabled {
 		fmt.Fprintf(stderr, "etcd-monitor: warning: Alertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n", o.ConsoleURL)
 	}
+	for _, severity := range unheard(c) {
+		fmt.Fprintf(stderr, "etcd-monitor: warning: alerts of severity %s reach only the log of etcd-monitor: enable Slack, e-mail or the webhook, or set alerts.routes.%[1]s\n", severity)
+	}
 	if r.out == "" {
 		_, err = stdout.Write(d.Config)
 		return err
 	}
 	return r.write(stdout, d, o.SecretsDir)
+}
+
+// unheard returns the severities that by default reach no person, although PagerDuty is
+// enabled and the user therefore expects to be notified.
+func unheard(c *config.File) []string {
+	alerts := c.Alerts()
+	var found []string
+	for _, severity := range config.Severities {
+		chosen := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
+		if alerts.PagerDuty.Enabled && !chosen && slices.Equal(alerts.Routes[severity], []string{"console"}) {
+			found = append(found, severity)
+		}
+	}
+	return found
 }
 
 // consoleURL is the URL where Alertmanager can reach us. It is guessed if api.external_url is

@@ -91,6 +91,10 @@ func (f *File) Alerts() Alerts {
 		if !said {
 			channels = defaultRoutes[severity]
 		}
+		if !said && severity == "info" && !a.Email.Enabled {
+			// Some of these alerts wait for a person, such as a remedy that needs approval.
+			channels = append([]string{"slack"}, channels...)
+		}
 		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !d.switchedOn(c) })
 	}
 	return a

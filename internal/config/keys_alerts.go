@@ -40,7 +40,7 @@ var alertKeys = []key{
 	{path: "alerts.webhook.headers", kind: kindSecrets, doc: "HTTP headers to send. Headers other than `Authorization` require Alertmanager 0.28."},
 	{path: "alerts.console", kind: kindSection, doc: "Alerts in the log of etcd-monitor."},
 	{path: "alerts.console.enabled", kind: kindBool, def: "true", atStart: true, doc: "Log an alert when it starts firing and when it is resolved. Alertmanager must send its alerts here."},
-	{path: "alerts.routes", kind: kindSection, doc: "Channels for each severity. Default: all channels for critical; all but PagerDuty for warning; e-mail, webhook and console for info. Only enabled channels are used."},
+	{path: "alerts.routes", kind: kindSection, doc: "Channels for each severity. Default: all channels for critical; all but PagerDuty for warning; e-mail (or Slack, if e-mail is off), webhook and console for info. Only enabled channels are used."},
 	{path: "alerts.routes.critical", kind: kindList, check: each(channel), doc: "Channels for critical alerts."},
 	{path: "alerts.routes.warning", kind: kindList, check: each(channel), doc: "Channels for warnings."},
 	{path: "alerts.routes.info", kind: kindList, check: each(channel), doc: "Channels for informational alerts."},
