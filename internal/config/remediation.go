@@ -253,6 +253,10 @@ func (d *document) remediation(clusters []Cluster) {
 			report(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		}
 		d.selected(path, clusters, report)
+		selected := slices.ContainsFunc(clusters, func(c Cluster) bool { return p.selects(c.Name, c.Labels) })
+		if enabled && len(p.Labels) > 0 && len(clusters) > 0 && !selected {
+			d.ignore(d.settings[path+".labels"].origin, path+".labels", "has no effect: it selects no cluster")
+		}
 		if !p.Acts() || d.failed(path) {
 			continue
 		}
