@@ -44,7 +44,7 @@ func document() string {
 		fmt.Fprintf(&b, "### %s\n\n", r.name)
 		writeFamilies(&b, r.families)
 	}
-	b.WriteString("### The exporter\n\nThese metrics are about the exporter itself and are always present, as are `go_*` and `process_*`.\n\n")
+	b.WriteString("### The exporter\n\nThese metrics are about the exporter itself, as are `go_*` and `process_*`. They need no collector; those about storage and remedies are present only if these are enabled.\n\n")
 	writeFamilies(&b, selfFamilies)
 	b.WriteString("## Label values\n\n")
 	for _, l := range labelTables() {

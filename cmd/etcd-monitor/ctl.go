@@ -142,12 +142,27 @@ func firstSentence(s string) string {
 
 // run parses the arguments of a guarded command and runs it.
 func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, stderr io.Writer) int {
+	run, err := g.parse(t, args, stdout, stderr)
+	if err != nil {
+		return fail(stderr, usageError{err})
+	}
+	if run == nil {
+		return exitOK
+	}
+
+	t.comment = slices.Contains(scripted, g.name)
+	t.warn(stderr, t.idle(g.name)...)
+	return fail(stderr, run(ctx, stdout, stderr))
+}
+
+// parse returns the action that the arguments ask for, or nil if it has printed the help.
+func (g *guarded) parse(t *target, args []string, stdout, stderr io.Writer) (action, error) {
 	app := kingpin.New("etcd-monitor", g.help)
 	app.UsageWriter(stdout).ErrorWriter(stderr)
 	app.UsageTemplate(usageTemplate).UsageFuncs(usageFuncs)
 	app.HelpFlag.Short('h').Help("Show help.")
-	ended := -1 // the exit code of --help, once it was printed
-	app.Terminate(func(code int) { ended = max(ended, code) })
+	helped := false
+	app.Terminate(func(int) { helped = true })
 	cmd := app.Command("ctl "+g.name, g.help)
 	run := g.add(cmd, t)
 	global := t.addFlags(cmd)
@@ -164,19 +179,16 @@ func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, std
 		line = append(line, a)
 	}
 	_, err := parseLine(app, line)
-	if ended >= 0 {
-		return ended
+	if helped {
+		return nil, nil
 	}
 	if err == nil {
 		err = t.adopt(global, stderr)
 	}
 	if err != nil {
-		return fail(stderr, usageError{suggest(app, err)})
+		return nil, suggest(app, err)
 	}
-
-	t.comment = slices.Contains(scripted, g.name)
-	t.warn(stderr, t.idle(g.name)...)
-	return fail(stderr, run(ctx, stdout, stderr))
+	return run, nil
 }
 
 // switched returns --name=true as --name, and --name=false as --no-name, if it is a

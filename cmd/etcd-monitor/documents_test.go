@@ -22,98 +22,25 @@ import (
 
 const repo = "../.."
 
-// block is a fenced block of a document.
-type block struct {
-	where, language, text string
-}
-
 // TestCommandsOfDocuments runs the commands in the documentation: all sh
 // blocks, in order, in a directory like a checkout, with a real cluster and an
 // exporter that monitors it, and an object store. Commands that need what a test does not have
 // (another host, docker, openssl) are in text blocks.
 func TestCommandsOfDocuments(t *testing.T) {
-	blocks := documentBlocks(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 3})
 	s3test.Start(t, "bucket")
 	d := newSandbox(t, e)
-	ran, prometheus := 0, 0
-	for _, b := range blocks {
-		switch b.language {
-		case "sh":
+
+	ran := 0
+	for _, b := range documentBlocks(t) {
+		if b.language == "sh" {
 			ran++
 			t.Run(b.where, func(t *testing.T) { d.run(t, b.text) })
-		case "yaml":
-			if strings.Contains(b.text, "scrape_configs:") || strings.Contains(b.text, "rule_files:") {
-				prometheus++
-				t.Run(b.where, func(t *testing.T) { checkPrometheus(t, b.text) })
-			}
-		case "text", "console", "json", "promql", "mermaid", "go", "ini", "alloy", "sql":
-		default:
-			t.Errorf("%s: unknown block language %q: use sh for commands to run, text or console for others", b.where, b.language)
 		}
 	}
-	if ran == 0 || prometheus == 0 {
-		t.Errorf("%d commands and %d configurations of Prometheus in the documents", ran, prometheus)
+	if ran == 0 {
+		t.Error("the documents have no commands")
 	}
-}
-
-// checkPrometheus checks a configuration with promtool, next to our rules.
-func checkPrometheus(t *testing.T, text string) {
-	dir := t.TempDir()
-	file := filepath.Join(dir, "prometheus.yml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
-		rules, err := filepath.Abs(filepath.Join(repo, "rules", name))
-		if err == nil {
-			err = os.Symlink(rules, filepath.Join(dir, name))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
-// documentBlocks returns the fenced blocks of the documentation, except for the
-// runbooks, whose commands are for broken clusters.
-func documentBlocks(t *testing.T) []block {
-	t.Helper()
-	names, err := filepath.Glob(repo + "/docs/*.md")
-	if err != nil || len(names) == 0 {
-		t.Fatalf("%d documents, %v", len(names), err)
-	}
-	var blocks []block
-	for _, name := range append(names, repo+"/README.md", repo+"/CONTRIBUTING.md") {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var open *block
-		n := 0
-		for line := range strings.Lines(string(text)) {
-			n++
-			fence, ok := strings.CutPrefix(strings.TrimSpace(line), "```")
-			switch {
-			case ok && open == nil:
-				open = &block{where: fmt.Sprintf("%s:%d", filepath.Base(name), n), language: fence}
-			case ok:
-				blocks = append(blocks, *open)
-				open = nil
-			case open != nil:
-				open.text += line
-			case strings.HasPrefix(line, "    ") && !strings.HasPrefix(strings.TrimSpace(line), "*"):
-				t.Errorf("%s:%d: indented code is not run: use a fenced block with a language", filepath.Base(name), n)
-			}
-		}
-		if open != nil {
-			t.Errorf("%s: the block is not closed", open.where)
-		}
-	}
-	return blocks
 }
 
 // sandbox is a directory in which commands are run.

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
+)
+
+// TestManualExitCodes: the tables of exit codes have each code of their command, with its
+// meaning. The tests of the commands bring these cases about.
+func TestManualExitCodes(t *testing.T) {
+	for _, c := range []struct {
+		document, head string
+		meanings       map[int]string
+	}{
+		{"diagnose.md", "exit code | meaning", map[int]string{
+			exitOK: "healthy", exitFailed: "the diagnosis failed", exitUsage: "wrong flags",
+			exitDegraded: "degraded", exitUnhealthy: "unhealthy", exitHealthUnknown: "the health is unknown",
+		}},
+		{"benchmarking.md", "code | meaning", map[int]string{
+			exitOK: "completed", exitFailed: "failed", exitUsage: "wrong flags", exitMissed: "an SLO was missed",
+			exitErrors: "more operations failed", exitNotPushed: "completed and saved, but the push failed",
+			exitInterrupted: "interrupted", exitTerminated: "interrupted or terminated",
+		}},
+	} {
+		rows := map[string]string{}
+		for _, row := range manualTable(t, c.document, c.head) {
+			for code := range strings.SplitSeq(row[0], ", ") {
+				rows[code] = row[1]
+			}
+		}
+		if len(rows) != len(c.meanings) {
+			t.Errorf("%s has the exit codes %v, want %d", c.document, slices.Sorted(maps.Keys(rows)), len(c.meanings))
+		}
+		for code, meaning := range c.meanings {
+			if got := rows[fmt.Sprint(code)]; !strings.HasPrefix(got, meaning) {
+				t.Errorf("%s: exit code %d means %q, but the table says %q", c.document, code, meaning, got)
+			}
+		}
+	}
+
+	manualSays(t, "operations.md", fmt.Sprintf("`false` with exit code %d", exitNotSwapped))
+	manualSays(t, "operations.md", fmt.Sprintf("%d if there was not enough space to test it", exitUnproven))
+	manualSays(t, "benchmarking.md", fmt.Sprintf("The exit code is %d if one of them is worse", exitMissed))
+}
+
+// TestManualErrors brings about the errors and warnings that configuration.md and
+// troubleshooting.md describe.
+func TestManualErrors(t *testing.T) {
+	const policy = "remediation: {enabled: true, policies: [{name: fragmentation, %s}]}"
+	for _, c := range []struct {
+		document, says string
+		file, flag     string
+		code           int
+		stderr         string // a regular expression, with FILE for the name of the file
+	}{
+		{
+			"configuration.md", "All errors are reported at once, as `file:line:column: key: message`",
+			"api:\n  port: many\nlogging:\n  levl: info\n", "", exitFailed, `(?m)^FILE:2:9: api\.port: \S.*\nFILE:4:3: logging\.levl: \S`,
+		},
+		{"configuration.md", "duplicate keys", "api: {port: 1, port: 2}", "", exitFailed, `FILE:1:16: api\.port: `},
+		{"configuration.md", "Anchors, aliases and multiple documents are not supported", "api: &a {}\nlogging: *a", "", exitFailed, `FILE:1:6: `},
+		{"configuration.md", "the maximum size is 1 MiB", strings.Repeat("#\n", 1<<19+1), "", exitFailed, `FILE.*1 MiB`},
+		{"configuration.md", "a key whose feature is off", "remediation: {dry_run: false}", "", exitOK, `FILE:1:24: warning: remediation\.dry_run: has no effect`},
+		{"configuration.md", "Flags for a single cluster cannot be combined with `clusters`", "clusters: [{name: a, endpoints: ['127.0.0.1:1']}]", "--endpoints=127.0.0.1:2", exitFailed, `--endpoints.*clusters`},
+		{"configuration.md", "The last two require `dry_run: false`", fmt.Sprintf(policy, "mode: act"), "", exitOK, `warning: .*mode: has no effect: remediation\.dry_run`},
+		{"configuration.md", "keys that have no effect", fmt.Sprintf(policy, "labels: {env: prod}"), "", exitOK, `warning: .*labels: has no effect: `},
+		{"remedies.md", "a duration between 1m and 7d", fmt.Sprintf(policy, "when: for 8d"), "", exitFailed, `when: .*more than 7d`},
+		{"remedies.md", "limits are fractions, not percent", fmt.Sprintf(policy, "when: reclaimable > 30"), "", exitFailed, `when: .*not below 1`},
+		{"remedies.md", "Signs need spaces around them", fmt.Sprintf(policy, "when: reclaimable>0.3"), "", exitFailed, `when: .*is not a condition`},
+		{"troubleshooting.md", "Exit code 2 means wrong flags", "{}", "--nonsense", exitUsage, `--nonsense`},
+	} {
+		manualSays(t, c.document, c.says)
+		file := filepath.Join(t.TempDir(), "monitor.yml")
+		write(t, file, c.file)
+
+		code, _, stderr := commandLine(t.Context(), "check config "+c.flag, file)
+		if want := regexp.MustCompile(strings.ReplaceAll(c.stderr, "FILE", regexp.QuoteMeta(file))); code != c.code || !want.MatchString(stderr) {
+			t.Errorf("%s says %q, so want exit code %d and %s, but got %d and:\n%s", c.document, c.says, c.code, c.stderr, code, stderr)
+		}
+	}
+}
+
+// TestManualSamples compares the output that the manual shows with that of the commands.
+func TestManualSamples(t *testing.T) {
+	t.Parallel()
+	c, dir := etcdtest.New(t, etcdtest.Options{Members: 3, LogLevel: "error"}), t.TempDir()
+	endpoints := "--endpoints=" + strings.Join(c.Endpoints(), ",")
+
+	// No cluster meets this target, so the report has a line for it as the sample does.
+	_, out, stderr := commandLine(t.Context(), "benchmark mixed --rate=200 --duration=2s --slo-p99-ms=0.001", endpoints)
+	resembles(t, "benchmarking.md", "mixed on cluster", out+stderr)
+
+	_, out, stderr = commandLine(t.Context(), "ctl snapshot save", endpoints, dir+"/")
+	resembles(t, "kubernetes.md", "Tested by restoring it", out+stderr)
+
+	file := filepath.Join(dir, "monitor.yml")
+	write(t, file, "etcd: {name: east, endpoints: ['"+strings.Join(c.Endpoints(), "', '")+"'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\n")
+	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+	_, out, stderr = commandLine(t.Context(), "remedies test --from=5h", "--config.file="+file)
+	resembles(t, "remedies.md", "Policy fragmentation would", out+stderr)
+
+	etcdtest.OK(t, c.Member(2).Kill())
+	etcdtest.Eventually(t, time.Minute, "the cluster to be degraded", func() bool {
+		var code int
+		code, out, stderr = commandLine(t.Context(), "diagnose --duration=2s", endpoints)
+		return code == exitDegraded
+	})
+	resembles(t, "diagnose.md", "is degraded", out+stderr)
+}
+
+var (
+	// measured matches what differs between two runs: numbers with their units, and who leads.
+	measured = regexp.MustCompile(`(<= )?\d[\d.:-]*( (µs|ms|s|[KMG]i?B)\b)?| \(leader\)`)
+	// variableLine matches the lines of a report that depend on the machine, or on more than
+	// the stored history has: steps need a leader, versions and a backup.
+	variableLine = regexp.MustCompile(`^(\.\.\.|bottleneck:|steps:|m\d)`)
+)
+
+// resembles checks that the output has each line of the block with these words, in the same order.
+func resembles(t *testing.T, document, words, output string) {
+	t.Helper()
+	shape := func(line string) string {
+		return strings.Join(strings.Fields(measured.ReplaceAllString(line, "")), " ")
+	}
+	var printed []string
+	for line := range strings.Lines(output) {
+		printed = append(printed, shape(line))
+	}
+
+	blocks := readManualPage(t, filepath.Join(repo, "docs", document)).blocks
+	i := slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, words) })
+	if i < 0 {
+		t.Fatalf("%s has no block with %q", document, words)
+	}
+	for line := range strings.Lines(blocks[i].text) {
+		if line = strings.TrimSpace(line); line == "" || variableLine.MatchString(line) {
+			continue
+		}
+		at := slices.IndexFunc(printed, func(p string) bool { return strings.HasPrefix(p, shape(line)) })
+		if at < 0 {
+			t.Errorf("%s shows %q, but the command prints:\n%s", blocks[i].where, line, output)
+			return
+		}
+		printed = printed[at+1:]
+	}
+}
