@@ -20,7 +20,7 @@ var layers = []struct {
 	{"basics", []string{
 		"docs", "internal/kubernetes", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/socket", "internal/webclient", "api/etcd/v1alpha1",
 	}},
-	{"connections", []string{"internal/etcd", "internal/backup/objectstore/access"}},
+	{"connections, and what frees space", []string{"internal/space", "internal/etcd", "internal/backup/objectstore/access"}},
 	{"observation", []string{"internal/observe"}},
 	{"members' own metrics", []string{"internal/membermetrics"}},
 	{"endpoints, backups and history", []string{"internal/discover", "internal/backup", "internal/backup/objectstore", "internal/store", "internal/store/sql", "internal/store/prometheus"}},

@@ -108,7 +108,8 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	}
 	cluster.Close()
 	if err := facts.Copyable(); err != nil {
-		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Count an existing backup instead: etcd-monitor ctl census FILE", err)
+		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Count an existing backup instead: etcd-monitor ctl census FILE. "+
+			"Without one, this estimates the sizes of the prefixes and changes nothing: `%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
 	}
 	directory, done, err := backup.Workplace(cmp.Or(c.work, os.TempDir()), "etcd-monitor-census")
 	if err != nil {

@@ -52,7 +52,7 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) action {
 }
 
 func addOutage(cmd *kingpin.CmdClause, to *bool) {
-	cmd.Flag("allow-outage", "Accept an outage for all clients. It cannot be avoided in clusters with one or two voting members.").BoolVar(to)
+	cmd.Flag("allow-outage", "Accept an outage for all clients. It cannot be avoided in clusters with one or two voting members, or if members have failed while the alarm NOSPACE is active.").BoolVar(to)
 }
 
 // share parses a fraction between 0 and 1.

@@ -45,14 +45,7 @@ func repairQuorum(cmd *kingpin.CmdClause, t *target) action {
 			return err
 		}
 		defer c.Close()
-		r := ops.Recover(f, logs, *snapshot, ops.Machines{DataDir: *machines, Ctl: func(endpoints []string) string {
-			if len(endpoints) == 0 {
-				return t.command(c.Settings())
-			}
-			direct, there := *t, c.Settings()
-			direct.endpoints, there.Endpoints = endpoints, endpoints
-			return direct.command(there)
-		}})
+		r := ops.Recover(f, logs, *snapshot, ops.Machines{DataDir: *machines, Ctl: t.commandAt(c.Settings())})
 		if len(r.Refusals)+len(r.Survivors) == 0 {
 			restore := snapshotRestore{target: t, file: *snapshot, dataDir: *machines, kubernetes: "auto"}
 			plan, err := restore.plan(ctx, stderr)

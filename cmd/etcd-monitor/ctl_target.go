@@ -248,6 +248,18 @@ func (t *target) command(c config.Cluster) string {
 	return strings.Join(words, " ")
 }
 
+// commandAt returns a function like command, with other endpoints if it is given any.
+func (t *target) commandAt(c config.Cluster) func(endpoints []string) string {
+	return func(endpoints []string) string {
+		if len(endpoints) == 0 {
+			return t.command(c)
+		}
+		direct, there := *t, c
+		direct.endpoints, there.Endpoints = endpoints, endpoints
+		return direct.command(there)
+	}
+}
+
 // auth returns the login given by --auth-jwt-token or --user, which may include the password.
 func (t *target) auth() (config.Auth, error) {
 	if t.token != "" {
@@ -255,6 +267,10 @@ func (t *target) auth() (config.Auth, error) {
 	}
 	name, password, _ := strings.Cut(t.user, ":")
 	password = cmp.Or(t.password, password, os.Getenv("ETCDCTL_PASSWORD"))
+	// The commands that we print name the user, whose password may be in the variable.
+	if user, its, _ := strings.Cut(os.Getenv("ETCDCTL_USER"), ":"); user == name {
+		password = cmp.Or(password, its)
+	}
 	if password == "" && t.asks() {
 		_, _ = fmt.Fprintf(os.Stderr, "Password of %s: ", name)
 		typed, err := term.ReadPassword(int(os.Stdin.Fd()))

@@ -78,7 +78,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	}
 	last, cancel := context.WithTimeout(ctx, 9*time.Second) // it takes up to five to confirm a lost quorum
 	defer cancel()
-	reports := reportsOf(watched, watched.Views(last), failures)
+	reports := reportsOf(watched, watched.Views(last), failures, f.settings)
 	colours := f.format == "text" && colourful(stdout)
 	if colours {
 		stdout = direct(stdout)
@@ -87,6 +87,16 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return fmt.Errorf("standard output: %w", err)
 	}
 	return verdictOf(reports)
+}
+
+// ctl returns the start of a command line of ctl for the cluster. It names the configuration
+// file, which may have a login for operations, unless flags override the connection.
+func (s *settings) ctl(c config.Cluster) string {
+	overrides := func(k *keyFlag) bool { return k.given && strings.HasPrefix(k.Key, "etcd.") }
+	if s.file == "" || slices.ContainsFunc(s.flags, overrides) {
+		return c.Ctl()
+	}
+	return (&target{file: s.file}).command(c)
 }
 
 // unjudged returns the thresholds that a report about a few seconds does not compare with.
@@ -153,7 +163,7 @@ func watch(file *config.File, only string, interval time.Duration) (*fleet.Fleet
 
 // reportsOf creates a report for each View. failures holds the errors of data comparisons, by
 // cluster; nil if the data was not compared.
-func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string) []diagnose.Report {
+func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string, given *settings) []diagnose.Report {
 	configs := map[string]config.Cluster{}
 	for _, c := range f.Configs() {
 		configs[c.Name] = c
@@ -162,7 +172,7 @@ func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string) [
 	for i, v := range views {
 		name := v.Verdict.Cluster
 		reports[i] = diagnose.New(diagnose.Input{
-			View: v, Config: configs[name], Now: time.Now(), Compared: failures != nil, HashFailure: failures[name],
+			View: v, Config: configs[name], Ctl: given.ctl(configs[name]), Now: time.Now(), Compared: failures != nil, HashFailure: failures[name],
 		})
 	}
 	return reports

@@ -51,7 +51,7 @@ func TestDiagnose(t *testing.T) {
 	etcdtest.OK(t, c.Member(2).Restart(t.Context()))
 
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
-	diagnosis(t, exitUnhealthy, at, "NOSPACE", "etcdctl compact ", "etcdctl alarm disarm", "export ETCDCTL_ENDPOINTS=http")
+	diagnosis(t, exitUnhealthy, at, "NOSPACE", "compact --physical ", "etcdctl alarm disarm", "export ETCDCTL_ENDPOINTS=http")
 
 	etcdtest.OK(t, c.Member(1).Kill())
 	etcdtest.OK(t, c.Member(2).Kill())

@@ -30,7 +30,7 @@ func addTop(a *kingpin.Application) verb {
 		}
 		defer watched.Stop()
 		return top.Run(ctx, func(ctx context.Context) []diagnose.Report {
-			return reportsOf(watched, watched.Recent(ctx, time.Second), nil)
+			return reportsOf(watched, watched.Recent(ctx, time.Second), nil, s)
 		})
 	}}
 }

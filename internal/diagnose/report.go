@@ -17,6 +17,7 @@ import (
 type Input struct {
 	View   fleet.View
 	Config config.Cluster // with the current endpoints, for the suggested commands
+	Ctl    string         // the start of a command line of ctl for the cluster; by default with Config as flags
 	Now    time.Time
 	// Compared: a comparison of the members' data was requested. HashFailure says why it is
 	// incomplete; "" if it is complete.

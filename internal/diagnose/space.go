@@ -1,11 +1,13 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/space"
 )
 
 // alarm returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
@@ -22,43 +24,176 @@ func alarm(in Input, r cluster.HealthReason) []Step {
 		return []Step{{"This version of etcd-monitor does not know the alarm. Look it up in the documentation of your etcd before you disarm it:", []string{"etcdctl alarm list"}}}
 	}
 
-	room := makeRoom(in, r)
-	if room == nil {
-		return nil
-	}
-	return append(room, Step{"When all databases are well below the quota, disarm the alarm:", []string{"etcdctl endpoint status --cluster -w table", "etcdctl alarm disarm"}})
+	return makeRoom(in, r)
 }
 
-// makeRoom suggests to compact up to the current revision and to defragment the members one at
-// a time, the leader last. This needs a quorum. A member does not serve requests while it is
-// being defragmented.
+// makeRoom suggests what frees space, by the role of each member and by what fills its database,
+// and then to disarm NOSPACE if that is raised. This needs a quorum.
 func makeRoom(in Input, _ cluster.HealthReason) []Step {
 	v := &in.View.Verdict
-	if !cluster.IsTrue(v.HasQuorum) {
+	raised := false
+	for a := range v.ActiveAlarms {
+		if a.Type == cluster.Corrupt {
+			return nil // etcd rejects a compaction.
+		}
+		raised = raised || a.Type == cluster.NoSpace
+	}
+	if v.QuorumUnknown == cluster.UnknownLearnerOnly {
+		return []Step{{"Only learners answer, which reject the commands that free space. Add the client URL of a voting member to the endpoints, and run this diagnosis again.", nil}}
+	}
+	voters := servingVoters(in)
+	if !cluster.IsTrue(v.HasQuorum) || len(voters) == 0 {
 		return nil
 	}
+
+	steps := asRoot(in)
+	survey := space.Of(v, in.View.Quotas)
+	disarm := Step{"When all databases are well below their quota, disarm the alarm:", []string{in.etcdctlAt(voters[0], "alarm disarm")}}
+	if raised && survey.Ample() {
+		disarm.Text = "No member that runs uses more than half of its quota, so the alarm has outlived its cause. Disarm it:"
+	} else {
+		steps = append(steps, freeing(in, survey, voters, raised)...)
+	}
+	if !raised {
+		return steps
+	}
+
+	steps = append(steps, disarm)
+	for _, m := range survey.Down {
+		steps = append(steps, Step{space.Returning(m) + " Then run this diagnosis again.", nil})
+	}
+	return steps
+}
+
+// freeing returns the steps that make the databases smaller. It leaves out members that have
+// ample space, and keeps the history if that is not what takes the space.
+func freeing(in Input, survey space.Survey, voters []cluster.ID, raised bool) []Step {
+	// These reasons do not depend on how much of the quota is used.
+	bySize := slices.ContainsFunc(in.View.Health.Reasons, func(r cluster.HealthReason) bool {
+		return r.Code == "database_too_large" || r.Code == "database_filling_up"
+	})
+	data, known := survey.Data().Get()
+	onlyFreePages := known && !bySize
+
+	var own []Step
+	first, toDefragment := voters[0], slices.Clone(voters)
+	for _, d := range survey.Databases {
+		onlyFreePages = onlyFreePages && data <= d.Quota/2
+		switch {
+		case d.Ample() && !bySize:
+			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
+		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
+			own = append(own, Step(survey.RaiseQuota(d)))
+		case d.Learner:
+			own = append(own, Step(space.ShrinkLearner(d)))
+		}
+	}
+
+	steps := append(defragmentation(in, toDefragment), own...)
+	if onlyFreePages {
+		return steps
+	}
+	steps = append(compaction(in, first, raised), steps...)
+	if known && !bySize && data <= survey.Largest().Quota/2 {
+		return steps // Only a member with a smaller quota is short of space.
+	}
+	return append(steps, whatFills(in, raised))
+}
+
+// servingVoters returns the voting members that have answered and serve reads, the leader last.
+func servingVoters(in Input) []cluster.ID {
+	v := &in.View.Verdict
+	var followers, leader []cluster.ID
+	for _, m := range v.Members {
+		switch {
+		case in.View.Endpoints[m.ID] == "" || m.Learner || m.Status == nil || cluster.IsFalse(m.Confirmed):
+		case m.ID == v.Leader.Leader:
+			leader = append(leader, m.ID)
+		default:
+			followers = append(followers, m.ID)
+		}
+	}
+	return append(followers, leader...)
+}
+
+// etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
+// The user's endpoints would not do: they may lead to a learner, or to a member that is down.
+func (in Input) etcdctlAt(member cluster.ID, words string) string {
+	return "ETCDCTL_ENDPOINTS=" + config.ShellQuote(cluster.SafeEndpoint(in.View.Endpoints[member])) + " etcdctl " + words
+}
+
+// ctl returns a command line of ctl for the cluster. The words are already quoted.
+func (in Input) ctl(words string) string { return cmp.Or(in.Ctl, in.Config.Ctl()) + " " + words }
+
+// asRoot says that the login for monitoring may not be enough.
+func asRoot(in Input) []Step {
+	user := in.Config.Auth.Username
+	if user == "" || user == "root" {
+		return nil
+	}
+	return []Step{{"The commands that free space need the role root. If " + user + " does not have it, put a user that does into ETCDCTL_USER and --user.", nil}}
+}
+
+// compaction suggests to compact up to the current revision, unless etcd would reject that
+// because it has been done, or Kubernetes is about to do it. Its compactions stop during NOSPACE.
+func compaction(in Input, through cluster.ID, raised bool) []Step {
+	stopped := func(r cluster.HealthReason) bool { return r.Code == "compaction_stopped" }
+	if cluster.IsTrue(in.View.Kubernetes) && !raised && !slices.ContainsFunc(in.View.Health.Reasons, stopped) {
+		return nil
+	}
+
 	var revision int64
-	for i := range v.Members {
-		if st := v.Members[i].Status; st != nil {
-			revision = max(revision, st.Revision.Or(revision))
+	for _, m := range in.View.Verdict.Members {
+		if m.Status != nil {
+			revision = max(revision, m.Status.Revision.Or(revision))
 		}
 	}
-	if revision == 0 {
-		return []Step{{"Check the size of the databases:", []string{"etcdctl endpoint status --cluster -w table"}}}
-	}
-	list := slices.Clone(v.List)
-	if i := slices.IndexFunc(list, func(m cluster.ListedMember) bool { return m.ID == v.Leader.Leader }); i >= 0 {
-		list = append(slices.Delete(list, i, i+1), v.List[i])
-	}
-	var defragment []string
-	for _, m := range list {
-		if works := in.View.Endpoints[m.ID]; works != "" {
-			defragment = append(defragment, "ETCDCTL_ENDPOINTS="+config.ShellQuote(cluster.SafeEndpoint(works))+" etcdctl --command-timeout=5m defrag")
+	var compacted cluster.Opt[float64]
+	for _, d := range in.View.Digests {
+		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known && d.Failure == "" {
+			compacted = cluster.Known(max(at, compacted.Or(at)))
 		}
 	}
-	return []Step{
-		{"Compact the history. Watchers that are behind this revision must restart:", []string{fmt.Sprintf("etcdctl compact %d", revision)}},
-		{"Defragment one member at a time, the leader last. A member does not serve requests while it is being defragmented:", defragment},
-		{"If a database is still large, find out what fills it:", []string{"etcd-monitor ctl census"}},
+
+	const text = "Delete the old revisions. Watchers that are behind have to read their keys again:"
+	switch at, known := compacted.Get(); {
+	case !known || revision == 0: // Unlike etcdctl, ctl accepts that there is nothing to compact.
+		return []Step{{text, []string{in.ctl("compaction --keep-revisions=0 --ignore-watchers --yes")}}}
+	case int64(at) >= revision:
+		return nil
+	}
+	return []Step{{text, []string{in.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision))}}}
+}
+
+// defragmentation suggests to defragment these voting members.
+func defragmentation(in Input, voters []cluster.ID) []Step {
+	if len(voters) == 0 {
+		return nil
+	}
+
+	v := &in.View.Verdict
+	step := Step{Text: "Defragment one member at a time, the leader last. A member does not serve requests while it is being defragmented:"}
+	switch {
+	case v.Voters.Or(0) == 1:
+		step.Text = "Defragment the only voting member. All clients have to wait meanwhile:"
+	case v.FailureTolerance.Or(0) == 0:
+		step.Text = "Defragment one member at a time, the leader last. The cluster has no member to spare, so all clients may have to wait meanwhile:"
+	}
+	for _, id := range voters {
+		step.Commands = append(step.Commands, in.etcdctlAt(id, "--command-timeout=5m defrag"))
+	}
+	return []Step{step}
+}
+
+// whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
+// is nearly full and still accepts writes.
+func whatFills(in Input, raised bool) Step {
+	command := "repair nospace --dry-run"
+	if raised {
+		command = "census"
+	}
+	return Step{
+		"If a database is still large then, the current keys fill it: delete those that are not needed and run this diagnosis again, or raise --quota-backend-bytes. This shows the largest prefixes, and changes nothing:",
+		[]string{in.ctl(command)},
 	}
 }

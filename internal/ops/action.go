@@ -82,7 +82,7 @@ var deeds = map[Action]deed{
 			return cmp.Or(f.present(s), f.allowed(s.hours), f.spare(s.member, s.accepted))
 		},
 		needless: (*Facts).lean,
-		do:       func(ctx context.Context, h hands, _ *Facts, s *Step) error { return h.defragment(ctx, s.member) },
+		do:       defragment,
 		left:     (*Facts).present,
 	},
 	Compact: {
@@ -91,7 +91,7 @@ var deeds = map[Action]deed{
 		left:  freeing,
 	},
 	Disarm: {
-		check:    func(f *Facts, _ *Step) error { return f.room() },
+		check:    func(f *Facts, s *Step) error { return f.room(s.repair) },
 		needless: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
 		do:       disarmAll,
 		left:     func(f *Facts, _ *Step) error { return still(f.NoSpace(), "the alarm NOSPACE is still raised") },
@@ -216,43 +216,6 @@ func (f *Facts) heirOf(s *Step) *cluster.Member {
 	}
 	if m := f.Member(s.heir); m != nil && !m.Learner && trouble(m) == "" {
 		return m
-	}
-	return nil
-}
-
-// roomShare is the maximum fraction of its quota that a database may use for the
-// alarm to be disarmed. Above that, the alarm would soon be back.
-const roomShare = 0.95
-
-// room returns an error if the alarm NOSPACE would soon be raised again, or if that
-// is not known.
-func (f *Facts) room() error {
-	for _, m := range f.Members {
-		if !m.Listed || !m.Started {
-			continue
-		}
-		allocated, known := m.DBSize().Get()
-		if !known {
-			return fmt.Errorf("the size of the database of %s is not known", m.Label)
-		}
-		quota, ok := f.Quotas[m.ID]
-		if !ok {
-			return fmt.Errorf("the quota of %s is not known: set db_quota_bytes in the configuration of the cluster", m.Label)
-		}
-		if size := float64(allocated); size > roomShare*quota.Bytes {
-			return fmt.Errorf("the database of %s still takes %s of a quota of %s: delete keys that are no longer needed, or start the members with a larger --quota-backend-bytes",
-				m.Label, cluster.Bytes(size), cluster.Bytes(quota.Bytes))
-		}
-	}
-	return nil
-}
-
-// disarmAll disarms every NOSPACE alarm, including those of removed members.
-func disarmAll(ctx context.Context, h hands, f *Facts, _ *Step) error {
-	for _, a := range f.alarms("NOSPACE") {
-		if err := h.disarm(ctx, a); err != nil {
-			return err
-		}
 	}
 	return nil
 }

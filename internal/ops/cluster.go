@@ -40,6 +40,8 @@ type Options struct {
 	By       string         // user who started the operation, for the lock
 	Logger   *slog.Logger
 	Patience Patience // default DefaultPatience
+	// Ctl is passed on to the [Facts].
+	Ctl func(endpoints []string) string
 }
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
@@ -116,13 +118,14 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 	}
 	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(known), !known.OK
 	f.Given = c.given(ctx, &f)
+	f.Ctl = c.opts.Ctl
 	return f, nil
 }
 
 // Plan plans an operation for the current state of the cluster. It calls incomplete if the plan
 // lacks the largest prefixes, although it should have them.
 func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete func(error)) Plan {
-	if _, wanted := o.(RepairNoSpace); wanted {
+	if _, wanted := o.(RepairNoSpace); wanted && len(f.well()) > 0 {
 		var err error
 		if f.Prefixes, err = c.Prefixes(ctx); err != nil {
 			incomplete(err)

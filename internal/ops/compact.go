@@ -32,7 +32,10 @@ func (c CompactHistory) Plan(f Facts) Plan {
 	if len(p.Refusals) > 0 {
 		return p
 	}
-	p.refuse(f.behind(c.Behind))
+	if err := f.behind(c.Behind); err != nil {
+		p.refuse(err)
+		p.advise("A watcher that loses events gets an error, and has to read its keys again. To accept that, add --ignore-watchers (over HTTP: ignore_watchers).")
+	}
 	if f.compactedByKubernetes() {
 		p.advise("Kubernetes stores its objects here and compacts them every five minutes: there is little to gain, and clients that are behind have to list all objects again.")
 	}
@@ -132,55 +135,6 @@ func freeing(f *Facts, s *Step) error {
 	s.before = used
 	if s.calm++; s.calm <= calm {
 		return errors.New("members are still removing old revisions")
-	}
-	return nil
-}
-
-// RepairNoSpace repairs a cluster that rejects writes because a member has
-// reached its quota. It compacts the history, defragments the members, and
-// disarms the alarm if there is enough space then. It does not pause between members, because
-// clients cannot write until it is complete.
-type RepairNoSpace struct {
-	Keep   int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
-	Outage bool  // see Defragment
-	Behind bool  // see CompactHistory
-}
-
-// Name implements Operation.
-func (RepairNoSpace) Name() string { return "repair nospace" }
-
-// Plan implements Operation.
-func (r RepairNoSpace) Plan(f Facts) Plan {
-	p := newPlan(r, &f)
-	p.Prefixes = f.Prefixes
-	if len(p.Refusals) > 0 {
-		return p
-	}
-	if !f.NoSpace() {
-		p.advise("The alarm NOSPACE is not raised: there is nothing to repair.")
-		return p
-	}
-	p.refuse(f.behind(r.Behind))
-	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(&p, &f)
-	d := Defragment{Outage: r.Outage}.Plan(f)
-	p.Steps, p.LeftOut, p.Refusals = append(p.Steps, d.Steps...), d.LeftOut, append(p.Refusals, d.Refusals...)
-	p.Advice = append(p.Advice, d.Advice...)
-	p.step(Disarm, nil, "disarm the alarm NOSPACE, if every database is well below its quota by then")
-	if err := f.crowded(); err != nil {
-		p.advise(err.Error())
-	}
-	return p
-}
-
-// crowded returns an error for a member that will have little space left even
-// after a defragmentation.
-func (f *Facts) crowded() error {
-	for _, m := range f.Members {
-		quota := f.Quotas[m.ID].Bytes
-		if d, known := databaseOf(&m); known && quota > 0 && float64(d.used) > roomShare*quota {
-			return errors.New("Of the quota of " + cluster.Bytes(quota) + ", " + m.Label + " uses " + cluster.Bytes(float64(d.used)) +
-				" for keys and their history. If most of it is keys, delete some, or start the members with a larger --quota-backend-bytes.")
-		}
 	}
 	return nil
 }

@@ -1,14 +1,17 @@
 package ops
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/space"
 )
 
 // defragmentRate is the assumed speed of a defragmentation, in bytes in use per
@@ -34,7 +37,7 @@ type Defragment struct {
 	// Members limits it to the members with these names; empty means all.
 	Members []string
 	// Outage accepts that clients have to wait. With one or two voting members
-	// this cannot be avoided.
+	// this cannot be avoided, nor if members have failed while NOSPACE is raised.
 	Outage bool
 }
 
@@ -45,34 +48,88 @@ func (Defragment) Name() string { return "defragment" }
 func (d Defragment) Plan(f Facts) Plan {
 	p := newPlan(d, &f)
 	p.pause = d.Pause
-	p.refuse(f.allowed(d.Hours))
+	if err := f.allowed(d.Hours); err != nil {
+		p.refuse(err)
+		p.advise("Wait for these hours, or run it at any time with --hours=''.")
+	}
+
+	needsOutage := d.addAll(&p, &f)
+	if needsOutage {
+		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
+	}
+	for _, db := range f.survey().Databases {
+		skipped := func(l LeftOut) bool { return l.Member == db.Label }
+		sizes, known := databaseOf(db.Member)
+		if db.Learner && slices.ContainsFunc(p.LeftOut, skipped) && (db.Full() || known && sizes.gain() >= d.MinGain) {
+			p.advise(space.ShrinkLearner(db).String())
+		}
+	}
+	return p
+}
+
+// addAll adds the steps for the chosen members, or refuses. It reports whether the plan is
+// refused because an outage was not accepted.
+func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 	members, err := f.chosen(d.Members)
 	if err != nil {
 		p.refuse(err)
-		return p
+		return false
 	}
 	if busy := f.busy(); busy != "" {
 		p.refuse(errors.New(busy + " is already being defragmented"))
+		p.advise("Wait until it answers again, and repeat this command.")
+		return false
 	}
+
 	for _, m := range members {
-		if why := d.leaveOut(&f, m); why != "" {
+		if why := d.leaveOut(f, m); why != "" {
 			p.LeftOut = append(p.LeftOut, LeftOut{m.Label, why})
 			continue
 		}
 		if err := f.spare(m.ID, d.Outage); err != nil {
 			p.refuse(err)
-			if f.voters() <= 2 {
-				p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
-			}
-			return p
+			p.Advice = append(p.Advice, f.failedVoters()...)
+			return f.spare(m.ID, true) == nil
 		}
-		d.add(&p, &f, m)
+		d.add(p, f, m)
 	}
+
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= probedFrom }
 	if (f.Kubernetes || f.KubernetesUnknown) && slices.ContainsFunc(p.Steps, long) {
 		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: increase failureThreshold in the manifest of etcd first.")
 	}
-	return p
+	return false
+}
+
+// failedVoters says what to do about the voting members that are down or have never started.
+func (f *Facts) failedVoters() (advice []string) {
+	if f.unsound() != nil {
+		return nil // No member can be removed.
+	}
+	for i := range f.Members {
+		m := &f.Members[i]
+		failed := !m.Started || cluster.IsFalse(m.Up) && !m.Unreached
+		if !m.Learner && failed && f.removable(m.ID) == nil {
+			advice = append(advice, fmt.Sprintf("Start %s, and repeat this command. If it is lost for good, remove it first: %s.",
+				m.Label, f.quoted("member remove", config.ShellQuote(reference(m)))))
+		}
+	}
+	return advice
+}
+
+// defragment does the step. A full disk is easily taken for a full quota, so the error tells them apart.
+func defragment(ctx context.Context, h hands, f *Facts, s *Step) error {
+	err := h.defragment(ctx, s.member)
+	if err == nil || !strings.Contains(err.Error(), "no space left on device") {
+		return err
+	}
+
+	need := "its data"
+	if data, known := f.survey().Data().Get(); known {
+		need += ", up to " + cluster.Bytes(data)
+	}
+	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
+		"Enlarge that disk or free space on it, but delete nothing in the data directory of etcd. Then repeat this command", err, s.Member, need)
 }
 
 // allowed returns an error outside the hours, unless the cluster accepts no writes.

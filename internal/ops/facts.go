@@ -34,6 +34,9 @@ type Facts struct {
 	Given map[cluster.ID]string
 	// Prefixes are the largest key prefixes. Only some operations need them.
 	Prefixes []Prefix
+	// Ctl returns how a command of ctl for this cluster begins, with the connection flags that the
+	// user gave. Endpoints, if any, replace the user's. nil means that the environment has them.
+	Ctl func(endpoints []string) string
 }
 
 // trouble returns why the cluster cannot rely on a member, or "" if it is
@@ -158,11 +161,12 @@ func (f *Facts) busy() string {
 
 // spare returns an error if the cluster cannot do without that member for a
 // while. With one or two voters it never can; outage means that this is accepted.
+// If members have failed, an outage is only acceptable to end the alarm NOSPACE.
 func (f *Facts) spare(id cluster.ID, outage bool) error {
 	if busy := f.busy(); busy != "" && busy != f.LabelOf(id) {
 		return fmt.Errorf("%s is being defragmented", busy)
 	}
-	if len(f.well(id)) >= f.quorum() {
+	if len(f.well(id)) >= f.quorum() || outage && f.NoSpace() && len(f.well()) >= f.quorum() {
 		return nil
 	}
 	if f.voters() > 2 {

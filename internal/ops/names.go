@@ -11,6 +11,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
+// ctl returns how a printed command of ctl begins. Endpoints, if any, replace the user's.
+func (f *Facts) ctl(endpoints ...string) string {
+	switch {
+	case f.Ctl != nil:
+		return f.Ctl(endpoints)
+	case len(endpoints) > 0:
+		return "etcd-monitor ctl --endpoints=" + config.ShellQuote(cluster.SafeEndpoint(strings.Join(endpoints, ",")))
+	}
+	return "etcd-monitor ctl"
+}
+
+// quoted returns a command of ctl as it is printed within a sentence.
+func (f *Facts) quoted(words ...string) string {
+	return "`" + f.ctl() + " " + strings.Join(words, " ") + "`"
+}
+
 // command returns a command of ctl that changes a member, as it is printed.
 func command(verb, member string, flags ...string) string {
 	return strings.Join(append([]string{"ctl member", verb, config.ShellQuote(member)}, flags...), " ")

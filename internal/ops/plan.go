@@ -61,6 +61,7 @@ type Step struct {
 	minGain  int64           // see config.Defragment; in bytes
 	accepted bool            // the operator accepted the cost: waiting clients, or watchers that lose events
 	before   int64           // for Defrag, size of the database file; for Compact, space in use; in bytes
+	repair   RepairNoSpace   // for Disarm, to advise how to repeat it
 	calm     int             // consecutive checks without a change
 }
 

@@ -234,21 +234,22 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// TestDisarmRequiresSpace: an alarm is disarmed only if every member is known to have space.
+// TestDisarmRequiresSpace: an alarm is disarmed only if every member that may be running is known to have space.
 func TestDisarmRequiresSpace(t *testing.T) {
 	for name, c := range map[string]struct {
 		change change
 		want   string // part of the error; empty for none
 	}{
 		"enough":            {func(*Facts) {}, ""},
-		"too little":        {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: 301 << 20} }, "the database of m2 still takes"},
+		"too little":        {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: 301 << 20} }, "The database of m2 takes"},
 		"an unknown quota":  {func(f *Facts) { delete(f.Quotas, 2) }, "db_quota_bytes"},
-		"an unknown size":   {down(3), "m3 is not known"},
+		"an unknown size":   {func(f *Facts) { down(3)(f); f.Member(3).Unreached = true }, "m3 is not known"},
+		"one is down":       {down(3), ""},
 		"no limit at all":   {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: math.Inf(1)} }, ""},
 		"one never started": {func(f *Facts) { down(3)(f); f.Member(3).Started = false }, ""},
 	} {
 		f := healthy(3, c.change)
-		if err := f.room(); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if err := f.room(RepairNoSpace{}); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

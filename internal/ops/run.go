@@ -172,6 +172,9 @@ func (r *runner) steps(ctx context.Context, p Plan) error {
 func (r *runner) step(ctx context.Context, s Step) error {
 	d := deeds[s.Action]
 	f, err := r.ready(ctx, d, &s)
+	if _, final := errors.AsType[finalError](err); final {
+		return err // It explains itself.
+	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Text, err)
 	}
@@ -230,8 +233,9 @@ func (r *runner) until(ctx context.Context, patience time.Duration, done func(*F
 		if err == nil {
 			err = done(&f)
 		}
+		_, final := errors.AsType[finalError](err)
 		switch {
-		case err == nil || errors.Is(err, errLost):
+		case err == nil || final || errors.Is(err, errLost):
 			return f, err
 		case ctx.Err() != nil:
 			return f, ctx.Err()

@@ -51,7 +51,10 @@ func digest(name string, value float64) cluster.Digest {
 	return cluster.Digest{At: noon, Values: []cluster.DigestValue{{Name: name, Value: value}}}
 }
 
-func full(v *fleet.View) { v.Verdict.Members[0].Alarms = map[string]bool{"NOSPACE": true} }
+func full(v *fleet.View) {
+	v.Verdict.Members[0].Alarms = map[string]bool{"NOSPACE": true}
+	v.Quotas[1] = cluster.Quota{Bytes: 220 << 20}
+}
 
 func fragmented(v *fleet.View) {
 	for i := range v.Verdict.Members {
@@ -139,7 +142,7 @@ func TestDecide(t *testing.T) {
 		{"an upgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.Version = "3.6.16" }), whole + " | the members run different versions"},
 		{"a downgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.DowngradeEnabled = cluster.Known(true) }), whole + " | a downgrade is under way"},
 		{"a backup is being taken", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("active_snapshots", 1) }), whole + " | a backup is being taken from m2"},
-		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | m2 is already being defragmented; m2 is being defragmented"},
+		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | m2 is already being defragmented"},
 		{"an election", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Track.LeaderSince = cluster.Known(noon.Add(-time.Minute)) }), whole + " | the leader changed less than 5m0s ago"},
 		{"different data", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Hash = &fleet.HashReport{Mismatch: cluster.Known(true)} }), whole + " | the members have different data"},
 		{"no backups", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = nil }), whole + " | no backups are configured, and this cannot be undone"},

@@ -30,6 +30,7 @@ func TestReplay(t *testing.T) {
 		},
 		Backups: []store.Backup{{Time: at(50), Proven: at(51)}},
 	}
+	r.Now.Quotas[2] = cluster.Quota{Bytes: 400 << 20} // With ample space, the alarm would only be disarmed.
 	var got []string
 	for minute := range 400 {
 		yes := cluster.Known[int64](1)

@@ -1,0 +1,24 @@
+package config
+
+import "strings"
+
+// Ctl returns the start of a command line of `etcd-monitor ctl` that reaches the cluster without
+// a configuration file, quoted for a shell. It never contains the password.
+func (c Cluster) Ctl() string {
+	words := []string{"etcd-monitor", "ctl"}
+	for _, f := range []struct{ name, value string }{
+		{"endpoints", strings.Join(c.Endpoints, ",")},
+		{"cacert", c.TLS.CAFile},
+		{"cert", c.TLS.CertFile},
+		{"key", c.TLS.KeyFile},
+		{"user", c.Auth.Username},
+	} {
+		if f.value != "" {
+			words = append(words, "--"+f.name+"="+ShellQuote(f.value))
+		}
+	}
+	if c.TLS.InsecureSkipVerify {
+		words = append(words, "--insecure-skip-tls-verify=true")
+	}
+	return strings.Join(words, " ")
+}

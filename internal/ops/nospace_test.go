@@ -1,0 +1,117 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// sized gives members a file and data of that many MiB. Their quota is 400.
+func sized(file, data int64, ids ...cluster.ID) change {
+	return func(f *Facts) {
+		for _, id := range ids {
+			st := f.Member(id).Status
+			st.DBSize.V, st.DBInUse.V = file<<20, data<<20
+		}
+	}
+}
+
+func quota(id cluster.ID, mib float64) change {
+	return func(f *Facts) { f.Quotas[id] = cluster.Quota{Bytes: mib * (1 << 20)} }
+}
+
+// TestWhyTheAlarmStays: after the compaction and the defragmentations, the advice names the cause
+// that is left, and no other.
+func TestWhyTheAlarmStays(t *testing.T) {
+	const again = "Then run `CTL repair nospace --allow-outage`"
+	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Give those up", "has caught up", "alarm disarm"}
+	for _, c := range []struct {
+		name  string
+		keep  int64
+		facts Facts
+		want  []string
+	}{
+		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{"`CTL del --prefix PREFIX`", again}},
+		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
+		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Give those up", again}},
+		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "`CTL member remove m2`", again}},
+		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
+		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2 the flag --quota-backend-bytes=419430400", again}},
+		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
+		{"the others have no quota", 0, healthy(2, quota(1, math.Inf(1)), sized(399, 399, 1, 2)), []string{"--quota-backend-bytes=-1"}},
+		{"an unknown quota", 0, healthy(1, func(f *Facts) { clear(f.Quotas) }), []string{"`CTL alarm disarm`"}},
+	} {
+		c.facts.Ctl = func([]string) string { return "CTL" }
+		err := c.facts.room(RepairNoSpace{Keep: c.keep, Outage: true})
+		if _, final := errors.AsType[finalError](err); !final {
+			t.Errorf("%s: %v is worth waiting for", c.name, err)
+			continue
+		}
+
+		for _, want := range c.want {
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %q is missing in: %v", c.name, want, err)
+			}
+		}
+		for _, cure := range cures {
+			if strings.Contains(err.Error(), cure) && !strings.Contains(strings.Join(c.want, "\n"), cure) {
+				t.Errorf("%s: %q does not help: %v", c.name, cure, err)
+			}
+		}
+	}
+}
+
+// TestWayOn: whoever is refused, or has a member skipped, learns how to go on.
+func TestWayOn(t *testing.T) {
+	night, err := config.ParseHours("22:00-05:30")
+	if err != nil {
+		t.Fatal(err)
+	}
+	removed := func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Member: 9, Type: cluster.NoSpace}} }
+	for _, c := range []struct {
+		name         string
+		do           Operation
+		facts        Facts
+		plan, advice string // the start of the plan, and a part of its advice
+	}{
+		{"the only member", RepairNoSpace{Keep: 5}, healthy(1, full), "refused", "`CTL repair nospace --keep-revisions=5 --allow-outage`"},
+		{"slow watchers", RepairNoSpace{}, healthy(3, full, slowWatcher), "refused", "`CTL repair nospace --ignore-watchers`"},
+		{"both", RepairNoSpace{}, healthy(2, full, slowWatcher), "refused", "`CTL repair nospace --allow-outage --ignore-watchers`"},
+		{"a member is down", RepairNoSpace{}, healthy(3, full, down(3)), "refused", "`CTL repair nospace --allow-outage`"},
+		{"and that is accepted", RepairNoSpace{Outage: true}, healthy(3, full, down(3)), "compact, defragment m2", "m3 is down"},
+		{"the alarm of a removed member", RepairNoSpace{}, healthy(1, removed, sized(9, 8, 1)), "disarm", "outlived its cause"},
+		{"a full learner", RepairNoSpace{}, healthy(4, full, learner(4), sized(399, 9, 4)), "compact", "the learner m4"},
+		{"a learner is skipped", Defragment{}, healthy(4, learner(4)), "defragment m2", "etcdutl defrag"},
+		{"defragmenting while one is down", Defragment{}, healthy(3, down(3)), "refused", "`CTL member remove m3`"},
+		{"defragmenting the only member", Defragment{}, healthy(1), "refused", "--allow-outage"},
+		{"outside the hours", Defragment{Defragment: config.Defragment{Hours: night}}, healthy(3), "refused", "--hours=''"},
+		{"during another defragmentation", Defragment{}, healthy(3, defragmenting(2)), "refused", "Wait until"},
+		{"compacting under slow watchers", CompactHistory{}, healthy(3, slowWatcher), "refused", "--ignore-watchers"},
+	} {
+		c.facts.Ctl = func([]string) string { return "CTL" }
+		p := c.do.Plan(c.facts)
+		if !strings.HasPrefix(in(p), c.plan) || !strings.Contains(strings.Join(p.Advice, "\n"), c.advice) {
+			t.Errorf("%s: %s, with the advice %q", c.name, in(p), p.Advice)
+		}
+	}
+}
+
+// fullDisk is a cluster whose members have no space for the copy of a defragmentation.
+type fullDisk struct{ hands }
+
+func (fullDisk) defragment(context.Context, cluster.ID) error {
+	return errors.New("write /var/lib/etcd/member/snap/db.tmp.1: no space left on device")
+}
+
+func TestFullDiskIsNoFullQuota(t *testing.T) {
+	f := healthy(3)
+	err := defragment(t.Context(), fullDisk{}, &f, &Step{Member: "m2"})
+	if err == nil || !strings.Contains(err.Error(), "The disk of m2 has no space for a copy of its data, up to 200.0 MiB") {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,64 @@
+package space
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Advice is a text that ends with a colon if commands follow.
+type Advice struct {
+	Text     string
+	Commands []string
+}
+
+// String returns the advice as one paragraph.
+func (a Advice) String() string {
+	if len(a.Commands) == 0 {
+		return a.Text
+	}
+	return a.Text + " `" + strings.Join(a.Commands, "`, then `") + "`."
+}
+
+// Usage describes the size of the database, as a sentence without its period.
+func (d Database) Usage() string {
+	role := ""
+	if d.Learner {
+		role = "the learner "
+	}
+	text := "The database of " + role + d.Label + " takes " + cluster.Bytes(d.Size)
+	if d.Quota > 0 && !math.IsInf(d.Quota, 1) {
+		text += " of a quota of " + cluster.Bytes(d.Quota)
+	}
+	return text
+}
+
+// ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
+// new file, which etcd could not open if it stayed root's.
+func ShrinkLearner(d Database) Advice {
+	return Advice{
+		d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. On its host, with its data directory in place of /var/lib/etcd:",
+		[]string{"systemctl stop etcd", "etcdutl defrag --data-dir=/var/lib/etcd", "chown -R --reference=/var/lib/etcd /var/lib/etcd", "systemctl start etcd"},
+	}
+}
+
+// RaiseQuota says how to give a member the quota of the others.
+func (s Survey) RaiseQuota(d Database) Advice {
+	other := s.Largest()
+	flag, has := fmt.Sprintf("%.0f", other.Quota), cluster.Bytes(other.Quota)
+	if math.IsInf(other.Quota, 1) {
+		flag, has = "-1", "no limit"
+	}
+	return Advice{
+		fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. Give etcd on the host of %s the flag --quota-backend-bytes=%s, and restart it while the other members are healthy:",
+			d.Usage(), other.Label, has, d.Label, flag),
+		[]string{"systemctl restart etcd"},
+	}
+}
+
+// Returning says what to expect of a member that is down while the alarm is disarmed.
+func Returning(m *cluster.Member) string {
+	return m.Label + " is down, so its database keeps its size. If that is full, it raises the alarm again when it is back."
+}
