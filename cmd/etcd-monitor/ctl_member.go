@@ -22,6 +22,18 @@ func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpi
 	}
 }
 
+// trusting adds --trust to a command that compares the data of the members.
+func trusting(add func(*kingpin.CmdClause, *target) action) func(*kingpin.CmdClause, *target) action {
+	return func(cmd *kingpin.CmdClause, t *target) action {
+		cmd.Flag("trust", "Take the data of this member for the right ones if no majority of the members has the same. What only the others have will be lost.").
+			PlaceHolder("MEMBER").StringVar(&t.trust)
+		return add(cmd, t)
+	}
+}
+
+const repairCorruptHelp = "Compare the data of the members, and disarm the alarm CORRUPT if they are the same. " +
+	"Otherwise, prints which member differs from the majority, and the command that replaces it."
+
 func addName(cmd *kingpin.CmdClause, to *string) {
 	cmd.Arg("member", "Name, ID or peer URL of the member.").Required().StringVar(to)
 }

@@ -43,7 +43,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandAt(settings)})
+	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandAt(settings), Trust: t.trust})
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}

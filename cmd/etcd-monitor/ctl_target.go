@@ -39,6 +39,8 @@ type target struct {
 	output string
 	hex    bool // JSON has the IDs of members in hexadecimal
 
+	trust string // --trust of the commands that compare the members' data
+
 	replacing bool // a command of etcdctl was given --endpoints
 
 	stderr io.Writer       // for warnings; nil for none

@@ -90,6 +90,7 @@ var jsonCommands = []jsonCommand{
 
 	{name: "compaction", args: "--dry-run", ours: outcome{}},
 	{name: "defrag", args: "--dry-run --allow-outage", ours: outcome{}},
+	{name: "repair corrupt", args: "--dry-run", ours: outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: outcome{}},
 	{name: "repair quorum", ours: ops.Recovery{}, code: exitFailed}, // the cluster has one
 	{name: "unlock", ours: unlocked{}},

@@ -2300,7 +2300,7 @@ components:
       additionalProperties: false
       required: [action, text]
       properties:
-        action: {type: string, enum: [move_leader, defragment, compact, disarm, remove_member, add_learner, await_member, promote_member, update_member]}
+        action: {type: string, enum: [move_leader, defragment, compact, disarm, disarm_corrupt, remove_member, add_learner, await_member, promote_member, update_member]}
         member: {type: string}
         member_id: {type: string}
         text: {type: string}

@@ -29,3 +29,24 @@ func Diverged(hashes []Hash) Opt[bool] {
 	}
 	return diverged
 }
+
+// Fingerprint stands for the data of a member. Those of members with the same data are equal if
+// they were taken at the same point in the history, such as while the alarm CORRUPT is active,
+// which stops both writes and compactions.
+type Fingerprint struct {
+	Sum                 uint32
+	Revision, Compacted int64
+}
+
+// Majority returns the fingerprint that most of the voting members have. If their number is
+// unknown, which is 0, there is none.
+func Majority(votes map[ID]Fingerprint, voters int) (common Fingerprint, exists bool) {
+	count := map[Fingerprint]int{}
+	for _, h := range votes {
+		count[h]++
+		if voters > 0 && count[h] >= QuorumSize(voters) {
+			return h, true
+		}
+	}
+	return Fingerprint{}, false
+}

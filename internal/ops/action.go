@@ -20,6 +20,7 @@ const (
 	Defrag          Action = "defragment"       // one member
 	Compact         Action = "compact"          // the key history, up to a revision
 	Disarm          Action = "disarm"           // the alarm NOSPACE
+	DisarmCorrupt   Action = "disarm_corrupt"   // the alarm CORRUPT, if all members have the same data
 	RemoveMember    Action = "remove_member"    // from the member list
 	AddLearner      Action = "add_learner"      // add a member that does not vote yet
 	AwaitMember     Action = "await_member"     // wait until the operator has started it and it has caught up
@@ -33,6 +34,8 @@ type hands interface {
 	// look queries all members, and returns facts that are no older than the
 	// call.
 	look(context.Context) (Facts, error)
+	// compare hashes the data of the members, for these facts and all later ones.
+	compare(context.Context, *Facts)
 	// lock prevents other operations from changing the cluster; see lock.
 	lock(ctx context.Context, operation string) (held, error)
 	// attempts returns the last remedies, oldest first; remember replaces their record.
@@ -45,6 +48,7 @@ type hands interface {
 	moveLeader(ctx context.Context, from, to cluster.ID) error
 	compact(ctx context.Context, revision int64) error
 	disarm(context.Context, cluster.Alarm) error
+	raise(context.Context, cluster.Alarm) error
 	removeMember(context.Context, cluster.ID) error
 	addLearner(ctx context.Context, name string, peerURLs []string) (cluster.ID, error)
 	promote(context.Context, cluster.ID) error
@@ -96,8 +100,14 @@ var deeds = map[Action]deed{
 		do:       disarmAll,
 		left:     func(f *Facts, _ *Step) error { return still(f.NoSpace(), "the alarm NOSPACE is still raised") },
 	},
+	DisarmCorrupt: {
+		check:    nothing,
+		needless: func(f *Facts, _ *Step) bool { return !f.corrupt() },
+		do:       disarmCorrupt,
+		left:     func(f *Facts, _ *Step) error { return still(f.corrupt(), "the alarm CORRUPT is still raised") },
+	},
 	RemoveMember: {
-		check:    func(f *Facts, s *Step) error { return f.removable(s.member) },
+		check:    func(f *Facts, s *Step) error { return cmp.Or(f.dispensable(f.Member(s.member)), f.removable(s.member)) },
 		needless: func(f *Facts, s *Step) bool { m := f.Member(s.member); return m == nil || !m.Listed },
 		do:       func(ctx context.Context, h hands, _ *Facts, s *Step) error { return h.removeMember(ctx, s.member) },
 		left: func(f *Facts, s *Step) error {
@@ -106,7 +116,7 @@ var deeds = map[Action]deed{
 		},
 	},
 	AddLearner: {
-		check: func(f *Facts, _ *Step) error { return f.addable(0) },
+		check: func(f *Facts, _ *Step) error { return cmp.Or(f.copyable(), f.addable(0)) },
 		do: func(ctx context.Context, h hands, f *Facts, s *Step) (err error) {
 			s.member, err = h.addLearner(ctx, s.Member, s.PeerURLs)
 			if errors.Is(err, rpctypes.ErrTooManyLearners) {
@@ -123,8 +133,8 @@ var deeds = map[Action]deed{
 		left:  func(f *Facts, s *Step) error { return f.caughtUp(s.member) },
 	},
 	PromoteMember: {
-		check: func(f *Facts, s *Step) error { return f.promotable(s.member) },
-		do:    func(ctx context.Context, h hands, _ *Facts, s *Step) error { return h.promote(ctx, s.member) },
+		check: func(f *Facts, s *Step) error { return cmp.Or(f.copyable(), f.promotable(s.member)) },
+		do:    promote,
 		left: func(f *Facts, s *Step) error {
 			m := f.Member(s.member)
 			return still(m == nil || m.Learner, s.Member+" is still a learner")
@@ -206,6 +216,21 @@ func handOver(ctx context.Context, h hands, f *Facts, s *Step) error {
 		return errNoHeir
 	}
 	return h.moveLeader(ctx, s.member, heir.ID)
+}
+
+// promote waits only briefly for a learner that may be dead, because a step cannot be interrupted.
+func promote(ctx context.Context, h hands, f *Facts, s *Step) error {
+	if s.unseen {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, lockTimeout)
+		defer cancel()
+	}
+
+	err := h.promote(ctx, s.member)
+	if errors.Is(err, rpctypes.ErrMemberLearnerNotReady) {
+		return fmt.Errorf("%w: repeat the promotion when %s runs and has caught up, or remove it with %s", err, s.Member, f.command("remove", s.ID))
+	}
+	return err
 }
 
 // heirOf returns the member that takes over the leadership in this step, or nil if it

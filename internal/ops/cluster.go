@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,8 +41,9 @@ type Options struct {
 	By       string         // user who started the operation, for the lock
 	Logger   *slog.Logger
 	Patience Patience // default DefaultPatience
-	// Ctl is passed on to the [Facts].
-	Ctl func(endpoints []string) string
+	// Ctl and Trust are passed on to the [Facts].
+	Ctl   func(endpoints []string) string
+	Trust string
 }
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
@@ -55,6 +57,7 @@ type Cluster struct {
 	last       Facts
 	kubernetes cluster.Opt[bool]
 	names      map[cluster.ID]string // see given
+	compared   *Comparison           // the last one; nil before the first
 }
 
 // Open returns a Cluster. It is not an error if the cluster cannot be reached.
@@ -109,7 +112,13 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 	c.metrics.FollowMembers(c.opts.Cluster, c.observer)
 	c.metrics.Refresh(ctx, metricsAge, make(chan struct{}, 8))
 	f := Facts{Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(), Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes)}
+	f.Ctl, f.Trust, f.Endpoints = c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
+	for _, e := range c.observer.Members() {
+		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
+	}
+
 	c.mu.Lock()
+	f.Data = c.compared
 	c.last = f
 	known := c.kubernetes
 	c.mu.Unlock()
@@ -118,7 +127,6 @@ func (c *Cluster) look(ctx context.Context) (Facts, error) {
 	}
 	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(known), !known.OK
 	f.Given = c.given(ctx, &f)
-	f.Ctl = c.opts.Ctl
 	return f, nil
 }
 
@@ -130,6 +138,9 @@ func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete fun
 		if f.Prefixes, err = c.Prefixes(ctx); err != nil {
 			incomplete(err)
 		}
+	}
+	if compares(o) {
+		c.compare(ctx, &f)
 	}
 	return o.Plan(f)
 }
@@ -312,13 +323,21 @@ func (c *Cluster) compact(ctx context.Context, revision int64) error {
 }
 
 func (c *Cluster) disarm(ctx context.Context, a cluster.Alarm) error {
+	return c.alarm(ctx, pb.AlarmRequest_DEACTIVATE, a)
+}
+
+func (c *Cluster) raise(ctx context.Context, a cluster.Alarm) error {
+	return c.alarm(ctx, pb.AlarmRequest_ACTIVATE, a)
+}
+
+func (c *Cluster) alarm(ctx context.Context, action pb.AlarmRequest_AlarmAction, a cluster.Alarm) error {
 	kind, known := pb.AlarmType_value[a.Type]
 	if !known {
 		return fmt.Errorf("there is no alarm %q", a.Type)
 	}
 	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Maintenance.Alarm(ctx, &pb.AlarmRequest{
-			Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(a.Member), Alarm: pb.AlarmType(kind),
+			Action: action, MemberID: uint64(a.Member), Alarm: pb.AlarmType(kind),
 		})
 		return err
 	})

@@ -34,6 +34,12 @@ type Facts struct {
 	Given map[cluster.ID]string
 	// Prefixes are the largest key prefixes. Only some operations need them.
 	Prefixes []Prefix
+	// Data is the last comparison of the members' data, or nil. Only some operations need one.
+	Data *Comparison
+	// Trust is the member whose data are right if no majority has the same; "" for none.
+	Trust string
+	// Endpoints has the URL at which each member was reached.
+	Endpoints map[cluster.ID]string
 	// Ctl returns how a command of ctl for this cluster begins, with the connection flags that the
 	// user gave. Endpoints, if any, replace the user's. nil means that the environment has them.
 	Ctl func(endpoints []string) string
@@ -109,31 +115,49 @@ func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
 // NoSpace reports whether the alarm NOSPACE is raised for any member.
 func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 
-// unsound returns an error if nothing at all may be changed in this cluster.
+// unsound returns an error if the cluster must not be changed, except to repair wrong data.
 func (f *Facts) unsound() error {
+	err := f.inoperable()
+	if err == nil && f.corrupt() {
+		return errors.New("the alarm CORRUPT is raised: at least one member may have wrong data; begin with " + f.quoted("repair corrupt"))
+	}
+	return err
+}
+
+// unfit returns an error if the state of the cluster rules out the operation. The alarm CORRUPT
+// does not rule out changes of the members, because they are its cure.
+func (f *Facts) unfit(o Operation) error {
+	if _, update := o.(UpdatePeerURLs); update || compares(o) {
+		return f.inoperable()
+	}
+	return f.unsound()
+}
+
+var errNoLeader = errors.New("the leader is not known: repeat the command when the election is over")
+
+// inoperable returns an error if nothing at all may be changed in this cluster.
+func (f *Facts) inoperable() error {
 	switch {
 	case !f.Up:
 		return errors.New("no member answers" + f.failures())
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
-		return errors.New("the endpoints belong to different clusters")
+		return errors.New("the endpoints belong to different clusters: give only those of one; " + f.quoted("endpoint status -w fields") + " prints the ClusterID of each")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
-		return errors.New("two parts of the cluster have different leaders")
+		return errors.New("two parts of the cluster have different leaders: see `etcd-monitor render runbook EtcdSplitBrain`")
 	case cluster.IsFalse(f.HasQuorum):
-		return errors.New("the cluster has lost its quorum")
+		return errors.New("the cluster has lost its quorum: start the missing members, or if they are lost, see " + f.quoted("repair quorum"))
 	case !f.HasQuorum.OK:
-		return fmt.Errorf("it is unknown whether the cluster has a quorum (%s)%s", f.QuorumUnknown, f.failures())
+		return fmt.Errorf("it is unknown whether the cluster has a quorum (%s)%s; give an endpoint that works for each member", f.QuorumUnknown, f.failures())
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
-		return errors.New("there is no confirmed member list")
+		return errors.New("there is no confirmed member list: give the endpoint of a voting member, and a login that may read the list")
 	case f.Leader.Leader == 0:
-		return errors.New("the leader is not known")
-	case len(f.alarms("CORRUPT")) > 0:
-		return errors.New("the alarm CORRUPT is raised: at least one member has wrong data; see `etcd-monitor render runbook EtcdAlarmActive`")
+		return errNoLeader
 	}
 	return nil
 }
 
 // voters returns the number of voting members, and 0 if it is unknown. No decision rests on
-// that 0, because unsound then refuses every plan and every step.
+// that 0, because inoperable then refuses every plan and every step.
 func (f *Facts) voters() int { return f.Voters.Or(0) }
 
 // quorum returns the size of the quorum, and like voters 0 if it is unknown.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // haltedError is the error if a change of the membership ended halfway. It says what was
@@ -28,8 +27,8 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockTimeout)
 	defer cancel()
 	f, looked := r.hands.look(ctx)
-	if looked != nil || f.unsound() != nil {
-		return haltedError{err, "Which members the cluster has now is not certain: see `ctl member list` before you continue"}
+	if looked != nil || f.inoperable() != nil {
+		return haltedError{err, "Which members the cluster has now is not certain: see " + f.quoted("member list") + " before you continue"}
 	}
 	return haltedError{err, f.remainder(p.Steps)}
 }
@@ -48,14 +47,16 @@ func (f *Facts) remainder(steps []Step) string {
 		}
 	}
 	for _, s := range steps {
-		urls := "--peer-urls=" + config.ShellQuote(strings.Join(s.PeerURLs, ","))
+		urls := peerURLsFlag(s.PeerURLs)
 		switch s.Action {
 		case RemoveMember:
 			old = s.member
-			add(cluster.Listed(f.List, s.member).ID == 0, s.Member+" was removed", "`"+command("remove", s.Member)+"`")
+			add(cluster.Listed(f.List, s.member).ID == 0, s.Member+" was removed", f.command("remove", s.Member))
+		case DisarmCorrupt:
+			add(!f.corrupt(), "the alarm CORRUPT was disarmed", f.quoted("repair corrupt"))
 		case AddLearner:
 			added = f.withPeerURLs(s.PeerURLs, old)
-			add(added != nil, s.Member+" was added as a learner", "`"+command("add", s.Member, urls)+"`")
+			add(added != nil, s.Member+" was added as a learner", f.command("add", s.Member, urls))
 		case AwaitMember:
 			add(added != nil && added.Started, s.Member+" has started", "start "+s.Member)
 		case PromoteMember:
@@ -63,9 +64,9 @@ func (f *Facts) remainder(steps []Step) string {
 			if s.member == 0 {
 				m = added
 			}
-			add(m != nil && !m.Learner, s.Member+" votes", "`"+command("promote", s.Member)+"`")
+			add(m != nil && !m.Learner, s.Member+" votes", f.command("promote", s.Member))
 		case UpdateMember:
-			add(f.hasPeerURLs(s.member, s.PeerURLs), s.Member+" has its new peer URLs", "`"+command("update", s.Member, urls)+"`")
+			add(f.hasPeerURLs(s.member, s.PeerURLs), s.Member+" has its new peer URLs", f.command("update", s.Member, urls))
 		}
 	}
 	switch {

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -109,16 +110,37 @@ func (f *Facts) learners() (list []string) {
 // that help.
 func (f *Facts) inTheWay(m *cluster.Member) string {
 	why, help := trouble(m), "repair it"
-	remove := "remove it with `" + command("remove", reference(m)) + "`"
+	remove := "remove it with " + f.command("remove", reference(m))
 	switch {
 	case !m.Started:
 		help = "start it, or " + remove
+	case m.Learner && f.disputed():
+		why, help = "it is a learner", remove
+	case m.Learner && cluster.IsFalse(m.Up) && !m.Unreached:
+		why, help = "it is a learner, and does not answer", remove
+	case m.Learner && m.Unreached:
+		why, help = "it is a learner, to which no endpoint leads", remove+", or if it runs, promote it with "+f.command("promote", reference(m))
 	case m.Learner:
-		why, help = "it is a learner", "promote it with `"+command("promote", reference(m))+"`, or "+remove
+		why, help = "it is a learner", "promote it with "+f.command("promote", reference(m))+", or "+remove
 	case why == "": // a voting member in service
-		return f.described(m)
+		return f.described(m) + ", which works: choose another name and peer URL, or stop that member and replace it"
+	case (m.Unreached || !m.Up.OK) && f.removable(m.ID) == nil: // The reason says how to reach it.
+		help = "if it is lost, " + remove
+	case m.Unreached || !m.Up.OK:
+		return f.described(m) + ": " + why
 	case f.removable(m.ID) == nil:
 		help = "repair it, or " + remove
 	}
 	return f.described(m) + ": " + why + ": " + help
+}
+
+// failedVoters describes the voting members that are in trouble, and the commands that help.
+func (f *Facts) failedVoters() string {
+	var list []string
+	for i := range f.Members {
+		if m := &f.Members[i]; m.Listed && !m.Learner && trouble(m) != "" {
+			list = append(list, f.inTheWay(m))
+		}
+	}
+	return cmp.Or(strings.Join(list, "; "), "too few other members are healthy")
 }

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -51,14 +52,18 @@ func (h Holder) String() string {
 }
 
 // Locked is the error if another operation is running.
-type Locked struct{ Holder Holder }
+type Locked struct {
+	Holder Holder
+
+	unlock string // the command that releases it
+}
 
 // Error implements error.
 func (l Locked) Error() string {
-	return "another operation holds the lock of this cluster: " + l.Holder.String() + "; if it has crashed, release the lock with `ctl unlock`"
+	return "another operation holds the lock of this cluster: " + l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quoted("unlock"))
 }
 
-var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the role root")
+var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the role root: give one with --user, or under operations in the configuration")
 
 // errLost is returned if our lock was released by someone else.
 var errLost = errors.New("the lock of this operation was released by someone else")
@@ -85,11 +90,18 @@ func (c *Cluster) lock(ctx context.Context, operation string) (held, error) {
 	l := &lock{c: c, text: string(text)}
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
+
+	// This also shows whether etcd serves us at all. If it fails, there is no lock to release.
+	err = c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweep(ctx, conn, lockKey) })
+	if err != nil {
+		return nil, c.unreadable(err)
+	}
+
 	err = c.insist(ctx, l.put)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // so there is no lock to release
 		return nil, errNeedsRoot
 	}
-	if errors.Is(err, rpctypes.ErrNoSpace) {
+	if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
 		err = c.insist(ctx, addRole(lockRole+l.text))
 	}
 	if err == nil {
@@ -122,7 +134,7 @@ func (l *lock) still(ctx context.Context) error {
 	}
 	for _, text := range all {
 		if text != l.text {
-			return Locked{holderOf(text)}
+			return Locked{holderOf(text), l.c.quoted("unlock")}
 		}
 	}
 	if len(all) == 0 {
@@ -134,7 +146,7 @@ func (l *lock) still(ctx context.Context) error {
 // release implements held. It never removes another operation's lock.
 func (l *lock) release(ctx context.Context) error {
 	if err := l.c.unlock(ctx, l.text); err != nil {
-		return keptError{fmt.Errorf("release the lock of the cluster: %w; do it with `ctl unlock`", err)}
+		return keptError{fmt.Errorf("release the lock of the cluster: %w; it may remain: when the cluster has a quorum, check and release it with %s", err, l.c.quoted("unlock"))}
 	}
 	return nil
 }
@@ -148,26 +160,40 @@ func (c *Cluster) holders(ctx context.Context) ([]string, error) {
 // unlock removes the lock with that text, whether it is a key or a role.
 func (c *Cluster) unlock(ctx context.Context, text string) error {
 	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		_, err := conn.Txn(ctx).
-			If(clientv3.Compare(clientv3.Value(lockKey), "=", text)).
-			Then(clientv3.OpDelete(lockKey)).
-			Commit()
-		if err != nil {
+		if err := dropKey(ctx, conn, lockKey, text); err != nil {
 			return err
 		}
-		return dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text })
+		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text }); err != nil {
+			return err
+		}
+		return sweep(ctx, conn, lockKey)
 	})
 }
+
+// unreadable explains why the lock could not be read.
+func (c *Cluster) unreadable(err error) error {
+	if errors.Is(err, rpctypes.ErrPermissionDenied) {
+		return errNeedsRoot
+	}
+
+	c.mu.Lock()
+	f := c.last
+	c.mu.Unlock()
+	if why := f.inoperable(); why != nil {
+		return fmt.Errorf("read the lock of the cluster: %w; %w", err, why)
+	}
+	return fmt.Errorf("read the lock of the cluster: %w", err)
+}
+
+// quoted returns a command of ctl for this cluster, as it is printed within a sentence.
+func (c *Cluster) quoted(command string) string { return (&Facts{Ctl: c.opts.Ctl}).quoted(command) }
 
 // Holders returns who holds the lock of the cluster. The result is empty if it is
 // free.
 func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 	texts, err := c.holders(ctx)
-	if errors.Is(err, rpctypes.ErrPermissionDenied) {
-		return nil, errNeedsRoot
-	}
 	if err != nil {
-		return nil, fmt.Errorf("read the lock of the cluster: %w", err)
+		return nil, c.unreadable(err)
 	}
 	var list []Holder
 	for _, text := range texts {

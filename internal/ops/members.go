@@ -51,10 +51,16 @@ func (f *Facts) caughtUp(id cluster.ID) error {
 // promotable returns an error if a learner must not be promoted.
 func (f *Facts) promotable(id cluster.ID) error {
 	m := f.Member(id)
-	if m == nil || !m.Learner {
-		return errors.New("it is not a learner")
+	if m == nil || !m.Listed {
+		return errors.New("it is not in the member list")
 	}
-	return cmp.Or(f.caughtUp(id), f.oneMoreVote(0))
+	if !m.Learner {
+		return errors.New("it is not a learner, and has its vote already")
+	}
+	if err := f.caughtUp(id); err != nil {
+		return fmt.Errorf("%w: repeat the command when it runs and has caught up, or remove it with %s", err, f.command("remove", reference(m)))
+	}
+	return f.oneMoreVote(0)
 }
 
 // oneMoreVote returns an error if the quorum would be at risk with one more voting
@@ -65,7 +71,7 @@ func (f *Facts) oneMoreVote(gone cluster.ID) error {
 		voters--
 	}
 	if have, need := len(f.well(gone))+1, cluster.QuorumSize(voters); have < need {
-		return fmt.Errorf("with its vote, the quorum is %d of %d voting members, but only %d would be healthy: %s", need, voters, have, f.absent(gone))
+		return fmt.Errorf("with its vote, the quorum is %d of %d voting members, but only %d would be healthy: %s", need, voters, have, f.failedVoters())
 	}
 	return nil
 }
@@ -80,41 +86,67 @@ func (RemoveFromCluster) Name() string { return "remove member" }
 // Plan implements Operation.
 func (r RemoveFromCluster) Plan(f Facts) Plan {
 	p := newPlan(r, &f)
+	if len(p.Refusals) > 0 {
+		return p
+	}
+
 	m, err := f.named(r.Member)
-	switch {
-	case err != nil:
+	if err != nil {
 		p.refuse(err)
-	case len(p.Refusals) > 0:
-	default:
-		f.remove(&p, m)
+		if f.corrupt() {
+			p.advise("If it was removed already, end the alarm CORRUPT with " + f.quoted("repair corrupt") + ".")
+		}
+		return p
+	}
+
+	f.remove(&p, m)
+	if after := f.voters() - 1; p.Allowed() && !m.Learner && len(f.well(m.ID)) == cluster.QuorumSize(after) {
+		p.advise(fmt.Sprintf("Afterwards, none of the %d voting members may fail.", after))
 	}
 	return p
 }
 
-// remove adds the steps that remove a member, or refuses and advises which others
-// could be removed.
+// remove adds the steps that remove a member, or refuses and says what has to be done first.
 func (f *Facts) remove(p *Plan, m *cluster.Member) {
-	if err := f.removable(m.ID); err != nil {
-		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.described(m), err))
-		var safe []string
-		for i := range f.Members {
-			if o := &f.Members[i]; o.Listed && f.removable(o.ID) == nil {
-				safe = append(safe, o.Label)
-			}
-		}
-		if len(safe) > 0 {
-			p.advise("Safe to remove: " + strings.Join(safe, ", ") + ".")
-		} else {
-			p.advise("Repair the failed members first, or add a member before you remove one.")
-		}
+	if err := f.dispensable(m); err != nil {
+		p.refuse(fmt.Errorf("%s stays: %w", f.described(m), err))
 		return
 	}
+	if err := f.removable(m.ID); err != nil {
+		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.described(m), err))
+		f.adviseRemoval(p, m)
+		return
+	}
+
 	if m.ID == f.Leader.Leader {
 		p.step(MoveLeader, m, m.Label+" hands the leadership over, so that writes continue")
 	}
 	p.step(RemoveMember, m, "remove "+f.described(m)+" from the cluster")
-	if after := f.voters() - 1; !m.Learner && len(f.well(m.ID)) == cluster.QuorumSize(after) {
-		p.advise(fmt.Sprintf("Afterwards, none of the %d voting members may fail.", after))
+	f.conclude(p, m.ID)
+	if f.NoSpace() {
+		p.advise("The alarm NOSPACE stays, even if it names " + m.Label + ": end it afterwards with " + f.quoted("repair nospace") + ".")
+	}
+}
+
+// adviseRemoval says what has to be done before a member can be removed, and which others could be.
+func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
+	var safe []string
+	for i := range f.Members {
+		if o := &f.Members[i]; o.Listed && f.removable(o.ID) == nil && f.dispensable(o) == nil {
+			safe = append(safe, o.Label)
+		}
+	}
+	if len(safe) > 0 {
+		p.advise("Safe to remove: " + strings.Join(safe, ", ") + ".")
+	}
+
+	switch {
+	case !m.Listed:
+		p.advise("It is no longer a member: stop its process, and take it out of the endpoints.")
+	case f.voters() == 1:
+		p.advise("To move the cluster to another machine, use " + f.command("replace", reference(m), "NAME", "--peer-urls=URL") + ".")
+	default:
+		p.advise("First, " + f.failedVoters() + ".")
 	}
 }
 
@@ -146,9 +178,10 @@ func (a AddToCluster) Plan(f Facts) Plan {
 	if list := f.learners(); len(list) > 0 {
 		p.advise(tooManyLearners(list) + ".")
 	}
+	f.conclude(&p, 0)
 	a.add(&p, &f, 0)
 	if !a.Promote {
-		p.advise("Once it runs and has caught up, promote it: ctl member promote " + config.ShellQuote(a.Member))
+		p.advise("Once it runs and has caught up, promote it: " + f.ctl() + " member promote " + config.ShellQuote(a.Member))
 	}
 	return p
 }
@@ -160,7 +193,10 @@ func (a AddToCluster) possible(f *Facts, gone cluster.ID) (advice []string, err 
 		return nil, errors.New("the new member needs a name")
 	}
 	if f.downgrade() != (cluster.Release{}) {
-		return nil, errors.New("a downgrade is enabled, so that only a new member with the older version could join: complete it, or cancel it with ctl downgrade cancel")
+		return nil, errors.New("a downgrade is enabled, so that only a new member with the older version could join: complete it, or cancel it with " + f.quoted("downgrade cancel"))
+	}
+	if err := f.copyable(); err != nil {
+		return nil, err
 	}
 	advice, err = f.reachable(a.PeerURLs, gone)
 	if err != nil {
@@ -217,14 +253,30 @@ func (Promote) Name() string { return "promote member" }
 // Plan implements Operation.
 func (o Promote) Plan(f Facts) Plan {
 	p := newPlan(o, &f)
+	if len(p.Refusals) > 0 {
+		return p
+	}
 	m, err := f.named(o.Member)
 	if err != nil {
 		p.refuse(err)
-	} else if err := f.promotable(m.ID); err != nil {
+		return p
+	}
+
+	err = f.promotable(m.ID)
+	if m.Learner && f.disputed() {
+		err = errors.New("members have different data or the alarm CORRUPT is raised, and those of a learner cannot be compared: remove it with " +
+			f.command("remove", reference(m)) + ", and add it again later")
+	}
+	if err == nil && m.Unreached && len(f.well()) < cluster.QuorumSize(f.voters()+1) {
+		// On a quiet cluster, etcd takes even a dead learner for one that has caught up.
+		err = errors.New("the quorum would depend on it, and it is unknown whether it runs: add its client URL to the endpoints")
+	}
+	if err != nil {
 		p.refuse(fmt.Errorf("%s cannot be promoted: %w", f.described(m), err))
+		return p
 	}
-	if len(p.Refusals) == 0 {
-		p.step(PromoteMember, m, "give "+m.Label+" its vote")
-	}
+
+	f.warnOfUncompared(&p)
+	p.step(PromoteMember, m, "give "+m.Label+" its vote").unseen = m.Unreached
 	return p
 }

@@ -196,7 +196,7 @@ func TestReplaceMember(t *testing.T) {
 			etcdtest.OK(t, c.Member(3).Kill())
 			etcdtest.OK(t, c.Member(4).Kill())
 			if release == "3.4" {
-				unchanged(t, c, ours, "m3", "`ctl member remove m4`")
+				unchanged(t, c, ours, "m3", "`etcd-monitor ctl member remove m4`")
 				remove := RemoveFromCluster{"m4"}
 				done(t, ours, remove, planned(t, ours, remove))
 				replace(t, c, ours, "m3")

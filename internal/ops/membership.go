@@ -22,7 +22,7 @@ const namePrefix = "/etcd-monitor/members/"
 // connections that have lasted for 5 seconds, as seen by the member that is asked.
 func unsteady(err error) error {
 	if errors.Is(err, rpctypes.ErrUnhealthy) {
-		return fmt.Errorf("%w: too few voting members have been connected to each other for 5 seconds", err)
+		return fmt.Errorf("%w: too few voting members have been connected to each other for 5 seconds; repeat the command when they have", err)
 	}
 	return err
 }

@@ -27,9 +27,17 @@ func (f *Facts) quoted(words ...string) string {
 	return "`" + f.ctl() + " " + strings.Join(words, " ") + "`"
 }
 
-// command returns a command of ctl that changes a member, as it is printed.
-func command(verb, member string, flags ...string) string {
-	return strings.Join(append([]string{"ctl member", verb, config.ShellQuote(member)}, flags...), " ")
+// command is quoted for a command that changes a member. The operator's decision whom to trust
+// is passed on.
+func (f *Facts) command(verb, member string, more ...string) string {
+	if f.Trust != "" && f.disputed() && verb != "promote" && verb != "update" {
+		more = append(slices.Clone(more), "--trust="+config.ShellQuote(f.Trust))
+	}
+	return f.quoted(append([]string{"member", verb, config.ShellQuote(member)}, more...)...)
+}
+
+func peerURLsFlag(urls []string) string {
+	return "--peer-urls=" + config.ShellQuote(strings.Join(urls, ","))
 }
 
 // reference returns how commands name a member: its label, or its ID if it has never
@@ -85,8 +93,14 @@ func (f *Facts) named(name string) (*cluster.Member, error) {
 		}
 		list = append(list, one)
 	}
+	if len(found) == 0 {
+		return nil, noMember{errors.New(text + strings.Join(list, ", "))}
+	}
 	return nil, errors.New(text + strings.Join(list, ", "))
 }
+
+// noMember is the error if no member has a name.
+type noMember struct{ error }
 
 // calls reports whether a member can be called that.
 func (f *Facts) calls(m *cluster.Member, name string) bool {

@@ -2,18 +2,31 @@ package ops
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 // Operations keep short texts in the cluster itself: in a key as long as etcd accepts writes.
-// Under the alarm NOSPACE it accepts none, but every version still allows changes to users and
-// roles. A text is then in the name of a role that is assigned to no user.
+// Under the alarms NOSPACE and CORRUPT it accepts none, but every version still allows reads, logins
+// and changes to roles. A text is then in the name of a role that is assigned to no user.
+//
+// Under CORRUPT, a key cannot even be deleted. A role with the hash of its text then marks it as
+// void, until the key can be deleted.
+const voidRole = "etcd-monitor-void "
+
+// void returns the name of the role that marks a key with this text as deleted.
+func void(key, text string) string {
+	return fmt.Sprintf("%s%s %x", voidRole, key, sha256.Sum256([]byte(text)))
+}
 
 // notes returns the texts in a key, and in the names of the roles that begin with role.
 func (c *Cluster) notes(ctx context.Context, key, role string) (texts []string, err error) {
@@ -23,10 +36,12 @@ func (c *Cluster) notes(ctx context.Context, key, role string) (texts []string, 
 		if err != nil {
 			return err
 		}
-		for _, pair := range kv.GetKvs() {
-			texts = append(texts, string(pair.GetValue()))
-		}
 		roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
+		for _, pair := range kv.GetKvs() {
+			if text := string(pair.GetValue()); !slices.Contains(roles.GetRoles(), void(key, text)) {
+				texts = append(texts, text)
+			}
+		}
 		for _, name := range roles.GetRoles() {
 			if text, ours := strings.CutPrefix(name, role); ours {
 				texts = append(texts, text)
@@ -35,6 +50,45 @@ func (c *Cluster) notes(ctx context.Context, key, role string) (texts []string, 
 		return err
 	})
 	return texts, err
+}
+
+// dropKey deletes a key if it has that text, or marks it as void if etcd does not allow that.
+func dropKey(ctx context.Context, conn *etcd.Conn, key, text string) error {
+	same := clientv3.Compare(clientv3.Value(key), "=", text)
+	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
+	if !errors.Is(err, rpctypes.ErrCorrupt) {
+		return err
+	}
+
+	found, err := conn.Txn(ctx).If(same).Commit()
+	if err != nil || !found.Succeeded {
+		return err
+	}
+	return addRole(void(key, text))(ctx, conn)
+}
+
+// sweep deletes a key that is void, and the roles that say so. Under the alarm CORRUPT, both stay.
+func sweep(ctx context.Context, conn *etcd.Conn, key string) error {
+	// The roles are read first, so that none is dropped that belongs to a later key.
+	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
+	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, voidRole+key+" ") })
+	if len(marks) == 0 {
+		return err
+	}
+
+	kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+	for _, pair := range kv.GetKvs() {
+		if text := string(pair.GetValue()); slices.Contains(marks, void(key, text)) {
+			_, err = conn.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "=", text)).Then(clientv3.OpDelete(key)).Commit()
+		}
+	}
+	if errors.Is(err, rpctypes.ErrCorrupt) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return dropRoles(ctx, conn, func(name string) bool { return slices.Contains(marks, name) })
 }
 
 // addRole returns a call that adds a role. It may have been added by an earlier call whose

@@ -139,8 +139,8 @@ func (f *Facts) hidden(urls []string, gone cluster.ID) error {
 		}
 		_, port, _ := net.SplitHostPort(cluster.HostPort(l.PeerURLs[0]))
 		scheme, _, _ := strings.Cut(l.PeerURLs[0], "://")
-		return fmt.Errorf("%s has the peer URL %s, which leads nowhere from other machines, so no member can join from there. Let it listen at an address that they can reach (--listen-peer-urls), then run `%s`",
-			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
+		return fmt.Errorf("%s has the peer URL %s, which leads nowhere from other machines, so no member can join from there. Let it listen at an address that they can reach (--listen-peer-urls), then run %s",
+			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}
 	return nil
 }

@@ -60,6 +60,7 @@ type Step struct {
 	release  cluster.Release // minor version, for EnableDowngrade
 	minGain  int64           // see config.Defragment; in bytes
 	accepted bool            // the operator accepted the cost: waiting clients, or watchers that lose events
+	unseen   bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
 	before   int64           // for Defrag, size of the database file; for Compact, space in use; in bytes
 	repair   RepairNoSpace   // for Disarm, to advise how to repeat it
 	calm     int             // consecutive checks without a change
@@ -78,7 +79,7 @@ func newPlan(o Operation, f *Facts) Plan {
 		Operation: o.Name(), Cluster: f.Cluster, Time: f.Now.UTC().Truncate(time.Second),
 		Steps: []Step{}, LeftOut: []LeftOut{}, Refusals: []string{}, Advice: []string{},
 	}
-	p.refuse(f.unsound())
+	p.refuse(f.unfit(o))
 	return p
 }
 

@@ -86,10 +86,12 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 }
 
 // subject returns the member that an operation is about. Its name may no longer lead to it
-// after the change, so the last step of the plan comes first.
+// after the change, so the last step with a member comes first.
 func (f *Facts) subject(name string, p Plan) cluster.ID {
-	if n := len(p.Steps); n > 0 {
-		return p.Steps[n-1].member
+	for _, s := range slices.Backward(p.Steps) {
+		if s.member != 0 {
+			return s.member
+		}
 	}
 	if m, err := f.named(name); err == nil {
 		return m.ID
@@ -107,7 +109,7 @@ func (r *Response) added(f *Facts, o AddToCluster, result *Result) *pb.Member {
 		return nil
 	}
 
-	m := &pb.Member{ID: uint64(result.Steps[0].member), PeerURLs: o.PeerURLs, IsLearner: true}
+	m := &pb.Member{ID: uint64(result.Steps[len(result.Steps)-1].member), PeerURLs: o.PeerURLs, IsLearner: true}
 	r.Members = append(r.Members, m)
 	return m
 }

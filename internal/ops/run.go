@@ -72,16 +72,18 @@ func (r Refused) Error() string {
 
 // runner carries out one plan.
 type runner struct {
-	hands    hands
-	lock     held
-	patience Patience
-	note     func(Result) // called after every change; may be nil
-	result   Result
+	hands     hands
+	operation Operation
+	lock      held
+	patience  Patience
+	note      func(Result) // called after every change; may be nil
+	result    Result
 }
 
 // run carries out a plan. It does only the steps in the plan, and each one only
 // if it is safe at that moment. It returns an error unless all steps were done.
 func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
+	r.operation = o
 	r.result = Result{Operation: p.Operation, Cluster: p.Cluster, State: Running, Started: time.Now().UTC(), Steps: []StepResult{}}
 	r.notify()
 	err := r.locked(ctx, o, p)
@@ -131,6 +133,9 @@ func (r *runner) locked(ctx context.Context, o Operation, p Plan) (err error) {
 		return err
 	}
 	f.Prefixes = p.Prefixes
+	if compares(o) {
+		r.hands.compare(ctx, &f)
+	}
 	if now := o.Plan(f); len(now.Refusals) > 0 {
 		return Refused{now}
 	}
@@ -223,12 +228,12 @@ func (f *Facts) gained(s *Step) cluster.Opt[int64] {
 	return cluster.Map(m.DBSize(), func(after int64) int64 { return max(s.before-after, 0) })
 }
 
-// until looks at the cluster until it is sound and done returns no error. When the patience has
+// until looks at the cluster until it is fit for the operation and done returns no error. When the patience has
 // run out, it returns the last error.
 func (r *runner) until(ctx context.Context, patience time.Duration, done func(*Facts) error) (f Facts, err error) {
 	for limit := time.Now().Add(patience); ; etcd.Sleep(ctx, lookPause) {
 		if f, err = r.hands.look(ctx); err == nil {
-			err = f.unsound()
+			err = f.unfit(r.operation)
 		}
 		if err == nil {
 			err = done(&f)
@@ -310,11 +315,13 @@ func (r *runner) standstill(s *Step) float64 {
 // listening there.
 func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 	limit := time.Now().Add(r.patience.Settle)
+	unlock := new(Facts).quoted("unlock")
 	for good := 0; time.Now().Before(limit); etcd.Sleep(ctx, lookPause) {
 		f, err := r.hands.look(ctx)
 		if err != nil {
 			continue
 		}
+		unlock = f.quoted("unlock")
 		m := f.Member(s.member)
 		if m == nil || cluster.IsTrue(m.Up) || f.gone(s.member) {
 			good++
@@ -325,7 +332,7 @@ func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 			return cause
 		}
 	}
-	return standingError{fmt.Errorf("%w, and %s has not answered since: the defragmentation may still be running, so the lock is kept; release it with `ctl unlock` once the member answers", cause, s.Member)}
+	return standingError{fmt.Errorf("%w, and %s has not answered since: the defragmentation may still be running, so the lock is kept; release it with %s once the member answers", cause, s.Member, unlock)}
 }
 
 // standingError means that a member may still be blocked by a defragmentation.

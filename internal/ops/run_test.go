@@ -44,7 +44,8 @@ func (s *scripted) look(ctx context.Context) (Facts, error) {
 	f.Members = slices.Clone(f.Members)
 	return f, ctx.Err()
 }
-func (s *scripted) clients(Facts) *clients { return newClients(nil, nil) }
+func (s *scripted) compare(context.Context, *Facts) {}
+func (s *scripted) clients(Facts) *clients          { return newClients(nil, nil) }
 func (s *scripted) lock(context.Context, string) (held, error) {
 	s.locked = true
 	return s, nil

@@ -20,6 +20,9 @@ func (UpdatePeerURLs) Name() string { return "update member" }
 // Plan implements Operation.
 func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	p := newPlan(u, &f)
+	if len(p.Refusals) > 0 {
+		return p
+	}
 	m, err := f.named(u.Member)
 	if err != nil {
 		p.refuse(err)
@@ -49,7 +52,7 @@ func (f *Facts) movable(m *cluster.Member) error {
 	if m.Learner || f.voters() < 3 || len(f.well(m.ID)) >= f.quorum() {
 		return nil
 	}
-	return fmt.Errorf("the quorum would be lost if the others cannot reach %s at its new address: %s", m.Label, f.absent(m.ID))
+	return fmt.Errorf("the quorum would be lost if the others cannot reach %s at its new address: %s", m.Label, f.failedVoters())
 }
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.

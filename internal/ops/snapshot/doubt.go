@@ -58,7 +58,7 @@ func weigh(ctx context.Context, found []source) {
 // weighHashes judges the members while the alarm CORRUPT is active. The member that it names
 // counts for little: etcd's periodic check blames a follower if the leader is the one that differs.
 func weighHashes(ctx context.Context, found []source, named []cluster.ID) {
-	hashes := make([]fingerprint, len(found))
+	hashes := make([]cluster.Fingerprint, len(found))
 	errs := make([]error, len(found))
 	var all sync.WaitGroup
 	for i, s := range found {
@@ -66,13 +66,13 @@ func weighHashes(ctx context.Context, found []source, named []cluster.ID) {
 	}
 	all.Wait()
 
-	votes := map[cluster.ID]fingerprint{} // by member, as two endpoints may lead to the same one
+	votes := map[cluster.ID]cluster.Fingerprint{} // by member, as two endpoints may lead to the same one
 	for i, s := range found {
 		if errs[i] == nil && !s.status.IsLearner {
 			votes[s.status.MemberID] = hashes[i]
 		}
 	}
-	common, exists := majority(votes, len(found[0].members(ctx)))
+	common, exists := cluster.Majority(votes, len(found[0].members(ctx)))
 
 	for i := range found {
 		s := &found[i]
@@ -97,32 +97,12 @@ func weighHashes(ctx context.Context, found []source, named []cluster.ID) {
 	}
 }
 
-// fingerprint stands for the data of a member. Those of sound members are equal while the alarm
-// CORRUPT is active, because it stops both writes and compactions.
-type fingerprint struct {
-	sum                 uint32
-	revision, compacted int64
-}
-
-func (s source) hash(ctx context.Context) (fingerprint, error) {
+func (s source) hash(ctx context.Context) (cluster.Fingerprint, error) {
 	ctx, cancel := context.WithTimeout(ctx, hashTimeout)
 	defer cancel()
 
 	r, err := etcd.Ask(ctx, s.conn, s.conn.Maintenance.HashKV, &pb.HashKVRequest{})
-	return fingerprint{r.GetHash(), r.GetHeader().GetRevision(), r.GetCompactRevision()}, err
-}
-
-// majority returns the hash that most of the voting members have. If their number is unknown,
-// which is 0, there is none.
-func majority(votes map[cluster.ID]fingerprint, voters int) (common fingerprint, exists bool) {
-	count := map[fingerprint]int{}
-	for _, h := range votes {
-		count[h]++
-		if voters > 0 && count[h] >= cluster.QuorumSize(voters) {
-			return h, true
-		}
-	}
-	return fingerprint{}, false
+	return cluster.Fingerprint{Sum: r.GetHash(), Revision: r.GetHeader().GetRevision(), Compacted: r.GetCompactRevision()}, err
 }
 
 // staysBelow reports whether linearizable reads of the member return less than a revision that

@@ -1,0 +1,146 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+)
+
+const (
+	// hashTimeout limits the hashing of one database, which reads all of it.
+	hashTimeout = 2 * time.Minute
+	// comparisons is how often the members are hashed if writes or compactions come in between.
+	comparisons = 3
+)
+
+// Comparison is what the voting members said about their data. Learners reject the request.
+type Comparison struct {
+	Prints map[cluster.ID]cluster.Fingerprint
+	Failed map[cluster.ID]error // of the healthy members that have no fingerprint
+	Alarm  bool                 // the alarm CORRUPT was raised before the comparison began
+}
+
+// compares reports whether an operation needs a [Comparison]: it decides which copies of the
+// data remain, or which one is multiplied.
+func compares(o Operation) bool {
+	switch o.(type) {
+	case AddToCluster, Promote, RemoveFromCluster, Replace, RepairCorrupt:
+		return true
+	}
+	return false
+}
+
+// compare implements hands.
+func (c *Cluster) compare(ctx context.Context, f *Facts) {
+	if f.inoperable() != nil {
+		return // Nothing is allowed, whatever the data are.
+	}
+
+	// Hashing loads a member, so they take turns, and the leader comes last.
+	var order []cluster.ID
+	for _, m := range f.well(f.Leader.Leader) {
+		order = append(order, m.ID)
+	}
+	if leader := f.Member(f.Leader.Leader); leader != nil && trouble(leader) == "" {
+		order = append(order, leader.ID)
+	}
+
+	for attempt := range comparisons {
+		f.Data = &Comparison{Prints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.corrupt()}
+		if steady := c.fingerprints(ctx, f.Data, order, attempt > 0 && !f.corrupt()); steady {
+			break
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.compared = f.Data
+}
+
+// errWritten means that a member was to be hashed at its latest revision, and got another one.
+var errWritten = errors.New("it was written to during the comparison")
+
+// fingerprints hashes the members at one point in their history. It reports false if a write or a
+// compaction may have come in between. busy means that writes are expected.
+func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
+	first := c.revisions(ctx, d, order)
+	second := c.revisions(ctx, d, order)
+	if len(second) == 0 {
+		return true
+	}
+
+	// Without writes, each member is hashed at its own revision, so that one with more or fewer
+	// writes differs, too. Otherwise the revision is one that most members have reached.
+	var common int64
+	if busy || !maps.Equal(first, second) {
+		reached := slices.Sorted(maps.Values(first))
+		common = reached[len(reached)-cluster.QuorumSize(len(reached))]
+	}
+
+	steady = true
+	compacted := map[int64]bool{}
+	for _, id := range order {
+		revision, read := second[id]
+		if !read {
+			continue
+		}
+		if revision < common { // It lacks writes that were confirmed before it was read.
+			d.Prints[id] = cluster.Fingerprint{Revision: revision}
+			continue
+		}
+
+		h, err := c.fingerprint(ctx, id, common)
+		if err == nil && common == 0 && h.Revision != revision {
+			err = errWritten
+		}
+		if err != nil {
+			d.Failed[id] = err
+			steady = steady && !errors.Is(err, errWritten) && !errors.Is(err, rpctypes.ErrCompacted)
+			continue
+		}
+		d.Prints[id], compacted[h.Compacted] = h, true
+	}
+	return steady && len(compacted) <= 1
+}
+
+// revisions returns what a linearizable read through each member says, except for members that
+// have failed.
+func (c *Cluster) revisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
+	found := map[cluster.ID]int64{}
+	for _, id := range order {
+		if d.Failed[id] != nil {
+			continue
+		}
+
+		var resp *pb.RangeResponse
+		err := c.at(ctx, id, callTimeout, func(ctx context.Context, conn *etcd.Conn) (err error) {
+			resp, err = conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(lockKey), CountOnly: true})
+			return err
+		})
+		if err != nil {
+			d.Failed[id] = err
+			continue
+		}
+		found[id] = resp.GetHeader().GetRevision()
+	}
+	return found
+}
+
+// fingerprint hashes the data of a member up to a revision, or with 0 up to its latest one.
+func (c *Cluster) fingerprint(ctx context.Context, id cluster.ID, revision int64) (h cluster.Fingerprint, err error) {
+	err = c.at(ctx, id, hashTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		r, err := conn.Maintenance.HashKV(ctx, &pb.HashKVRequest{Revision: revision})
+		h = cluster.Fingerprint{Sum: r.GetHash(), Revision: cmp.Or(revision, r.GetHeader().GetRevision()), Compacted: r.GetCompactRevision()}
+		return err
+	})
+	return h, err
+}
