@@ -15,9 +15,9 @@ func wentBack(Input, cluster.HealthReason) []Step {
 }
 
 // otherData suggests what to do about a member whose revision contradicts that of the others.
-func otherData(_ Input, r cluster.HealthReason) []Step {
+func otherData(in Input, r cluster.HealthReason) []Step {
 	return []Step{
 		{"Compare the revisions of the members. At the same applied index they must be equal:", []string{"etcdctl endpoint status --cluster -w fields | grep -E '\"(Endpoint|Revision|RaftAppliedIndex)\"'"}},
-		{fmt.Sprintf("Keep clients away from %s, take a backup from another member, and then replace %[1]s. A restart does not repair it.", r.Member), nil},
+		{fmt.Sprintf("Keep clients away from %s; a restart does not repair it. This command checks it against the majority, and prints how to replace it:", r.Member), in.repairCorrupt()},
 	}
 }

@@ -16,7 +16,7 @@ func alarm(in Input, r cluster.HealthReason) []Step {
 	full := false
 	for a := range in.View.Verdict.ActiveAlarms {
 		if a.Type == cluster.Corrupt {
-			return []Step{{"Do not disarm the alarm. Find the member whose hash differs at the same revision:", []string{"etcdctl endpoint hashkv --cluster -w table"}}}
+			return corruptAlarm(in)
 		}
 		full = full || a.Type == cluster.NoSpace
 	}

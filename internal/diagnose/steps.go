@@ -71,7 +71,7 @@ var stepsOf = map[string]func(Input, cluster.HealthReason) []Step{
 	"quorum_lost":         quorumLost,
 	"split_brain":         simply("Stop all writes to both halves, then check which leader each member follows:", "etcdctl endpoint status -w table"),
 	"cluster_id_mismatch": simply("Check which endpoint belongs to which cluster:", "etcdctl endpoint status -w json"),
-	"data_inconsistent":   simply("Find the member whose hash differs at the same revision:", "etcdctl endpoint hashkv --cluster -w table"),
+	"data_inconsistent":   inconsistent,
 	"revision_went_back":  wentBack,
 	"member_data_differs": otherData,
 	"partition_suspected": simply("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:", "etcdctl endpoint status -w table"),

@@ -211,7 +211,7 @@ func (f *Facts) suspect(s sides) error {
 	case len(s.wrong) > 0 && f.removable(s.wrong[0].ID) == nil:
 		return fmt.Errorf("%s: replace it with %s", s.against(s.wrong[0]), f.replacement(s.wrong[0]))
 	case len(s.wrong) > 0:
-		return fmt.Errorf("%s, but the quorum still needs it. First, %s", s.against(s.wrong[0]), f.failedVoters())
+		return fmt.Errorf("%s, but the quorum still needs it. First, %s", s.against(s.wrong[0]), f.votersInTheWay())
 	case len(s.unknown) == 0:
 		return nil
 	}

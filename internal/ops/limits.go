@@ -134,8 +134,8 @@ func (f *Facts) inTheWay(m *cluster.Member) string {
 	return f.described(m) + ": " + why + ": " + help
 }
 
-// failedVoters describes the voting members that are in trouble, and the commands that help.
-func (f *Facts) failedVoters() string {
+// votersInTheWay describes the voting members that are in trouble, and the commands that help.
+func (f *Facts) votersInTheWay() string {
 	var list []string
 	for i := range f.Members {
 		if m := &f.Members[i]; m.Listed && !m.Learner && trouble(m) != "" {

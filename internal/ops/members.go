@@ -71,7 +71,7 @@ func (f *Facts) oneMoreVote(gone cluster.ID) error {
 		voters--
 	}
 	if have, need := len(f.well(gone))+1, cluster.QuorumSize(voters); have < need {
-		return fmt.Errorf("with its vote, the quorum is %d of %d voting members, but only %d would be healthy: %s", need, voters, have, f.failedVoters())
+		return fmt.Errorf("with its vote, the quorum is %d of %d voting members, but only %d would be healthy: %s", need, voters, have, f.votersInTheWay())
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	case f.voters() == 1:
 		p.advise("To move the cluster to another machine, use " + f.command("replace", reference(m), "NAME", "--peer-urls=URL") + ".")
 	default:
-		p.advise("First, " + f.failedVoters() + ".")
+		p.advise("First, " + f.votersInTheWay() + ".")
 	}
 }
 

@@ -52,7 +52,7 @@ func (f *Facts) movable(m *cluster.Member) error {
 	if m.Learner || f.voters() < 3 || len(f.well(m.ID)) >= f.quorum() {
 		return nil
 	}
-	return fmt.Errorf("the quorum would be lost if the others cannot reach %s at its new address: %s", m.Label, f.failedVoters())
+	return fmt.Errorf("the quorum would be lost if the others cannot reach %s at its new address: %s", m.Label, f.votersInTheWay())
 }
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.
