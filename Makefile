@@ -175,7 +175,7 @@ loadtest: ## measure the latency of the API, with a quorum and without (a minute
 	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/app
 
 drills: tools ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
-	ETCD_MONITOR_DRILLS=all $(GO) test -count 1 -timeout 2h -run '^TestDrills$$/$(DRILLS)' ./internal/drill
+	ETCD_MONITOR_DRILLS=all $(GO) test -count 1 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)' ./internal/drill
 
 soak: tools ## run the long tests (TestSoak*)
 	@# No race detector: the members of the current etcd run in the test binary, and would be ten times slower.

@@ -76,7 +76,7 @@ var stepsOf = map[string]func(Input, cluster.HealthReason) []Step{
 	"member_data_differs": otherData,
 	"partition_suspected": simply("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:", "etcdctl endpoint status -w table"),
 	"member_unconfirmed":  simply("Check which leader the member follows:", "etcdctl endpoint status -w table"),
-	"member_unstarted":    simply("Start the member or remove it. Until then, it counts towards the quorum without contributing to it.", "etcdctl member list -w table"),
+	"member_unstarted":    unstarted,
 	"member_unknown":      notReached,
 	"quorum_unknown":      notReached,
 	"member_down": func(_ Input, r cluster.HealthReason) []Step {
@@ -165,6 +165,30 @@ func notReached(in Input, _ cluster.HealthReason) []Step {
 	})
 }
 
+// unstarted suggests to start or remove the members that were added and never started. What they
+// cost until then depends on their role.
+func unstarted(in Input, _ cluster.HealthReason) []Step {
+	v := &in.View.Verdict
+	var steps []Step
+	for i := range v.Members {
+		m := &v.Members[i]
+		if m.Started {
+			continue
+		}
+
+		remove := []string{"etcdctl member remove " + m.ID.String()}
+		switch {
+		case m.Learner:
+			steps = append(steps, Step{fmt.Sprintf("Start the learner %s. It has no vote, but no other learner can be added beside it. If you do not need it, remove it:", m.Label), remove})
+		case cluster.IsFalse(v.HasQuorum):
+			steps = append(steps, Step{fmt.Sprintf("Start %s with the settings that `member add` printed: it counts towards the quorum, and cannot be removed without one. If that is impossible, follow the runbook EtcdQuorumLost.", m.Label), nil})
+		default:
+			steps = append(steps, Step{fmt.Sprintf("Start %s. Until then, it counts towards the quorum without contributing to it. If you do not need it, remove it:", m.Label), remove})
+		}
+	}
+	return steps
+}
+
 func simply(text string, commands ...string) func(Input, cluster.HealthReason) []Step {
 	return func(Input, cluster.HealthReason) []Step { return []Step{{text, commands}} }
 }
@@ -180,7 +204,7 @@ func quorumLost(in Input, _ cluster.HealthReason) []Step {
 	if len(down) > 0 {
 		steps = append(steps, Step{
 			fmt.Sprintf("Start the missing members (%s) with their existing data. A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.", strings.Join(down, ", ")),
-			[]string{"systemctl start etcd", "journalctl -u etcd -n 100"},
+			[]string{"systemctl start --no-block etcd", "journalctl -u etcd -n 100"},
 		})
 	}
 	return steps

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
-var all = slices.Concat(memberDrills, corruptDrills, spaceDrills, backupDrills)
+var all = slices.Concat(memberDrills, quorumDrills, networkDrills, serviceDrills, corruptDrills, spaceDrills, backupDrills)
 
 func TestMain(m *testing.M) {
 	etcdtest.Main()
@@ -21,13 +21,14 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// TestDrills runs the quick drills on one release. With ETCD_MONITOR_DRILLS=all, which make drills
-// sets, it runs all drills on all releases.
+// everything reports whether make drills runs the tests.
+func everything() bool { return os.Getenv("ETCD_MONITOR_DRILLS") == "all" }
+
+// TestDrills runs the quick drills on one release, or all drills on all releases.
 func TestDrills(t *testing.T) {
-	everything := os.Getenv("ETCD_MONITOR_DRILLS") == "all"
 	for _, release := range Releases {
 		for _, d := range all {
-			if !everything && (!d.Quick || release != "3.6") {
+			if !everything() && (!d.Quick || release != "3.6") {
 				continue
 			}
 			t.Run(release+"/"+d.Name, func(t *testing.T) {

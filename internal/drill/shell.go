@@ -112,6 +112,7 @@ func (p *Process) Wait() string {
 	p.site.T.Helper()
 	output, err := p.result()
 	if err != nil {
+		p.site.skipIfIncomplete()
 		p.site.T.Fatalf("%s: %v\n%s", p.command, err, output)
 	}
 	return output
@@ -134,7 +135,9 @@ func (p *Process) result() (string, error) {
 	t.Logf("$ %s\n%s", p.command, output)
 
 	if absent := missing.FindStringSubmatch(output); absent != nil {
-		t.Skipf("*** NOT TESTED: %s is not installed ***", absent[1])
+		t.Logf("*** NOT RUN: %s is not installed ***", absent[1])
+		p.site.absent = absent[1]
+		return output, p.err
 	}
 	if misuse.MatchString(output) || errors.Is(p.err, context.DeadlineExceeded) {
 		t.Fatalf("this command is wrong, or does not end: %s\n%s", p.command, output)
@@ -178,8 +181,18 @@ func (m *Machine) Refused(command string) string {
 func (m *Machine) Repeat(command string) (output string) {
 	m.site.T.Helper()
 	m.site.Eventually(command, func(context.Context) (err error) {
-		output, err = m.Start(command).result()
+		if output, err = m.Start(command).result(); err != nil {
+			m.site.skipIfIncomplete()
+		}
 		return err
 	})
 	return output
+}
+
+// skipIfIncomplete ends a drill that cannot succeed because a program is not installed.
+func (s *Site) skipIfIncomplete() {
+	s.T.Helper()
+	if s.absent != "" {
+		s.T.Skipf("*** NOT TESTED: %s is not installed ***", s.absent)
+	}
 }

@@ -32,6 +32,7 @@ type Site struct {
 	ran          map[string]bool // commands, as they were printed
 	systemd      *systemd
 	exporter     *Exporter // nil until it is needed
+	absent       string    // a program that a command needed, and that is not installed
 	prometheus   string    // its URL, once it is needed
 }
 
@@ -98,6 +99,8 @@ func (s *Site) connect() {
 		"export ETCDCTL_CERT":   o.TLS.ClientAuth,
 		"export ETCDCTL_KEY":    o.TLS.ClientAuth,
 		"export ETCDCTL_USER":   o.Auth.RootPassword != "",
+		"export MONITOR":        false, // the site starts these two when a command needs them
+		"export PROM":           false,
 	}
 	s.Set("PASSWORD", o.Auth.RootPassword)
 	for _, command := range sections(string(page))[0].blocks[0] {
@@ -110,6 +113,18 @@ func (s *Site) connect() {
 
 // Set gives a placeholder of the commands, such as MEMBER_ID, its value.
 func (s *Site) Set(placeholder, value string) { s.placeholders[placeholder] = value }
+
+// InPlaceOf makes the commands about an example member, such as m3 at 10.0.0.3, apply to this
+// machine, until the returned function is called.
+func (m *Machine) InPlaceOf(example int) (undo func()) {
+	name, address := fmt.Sprintf("m%d", example), fmt.Sprintf("10.0.0.%d", example)
+	m.site.Set(name, m.Name())
+	m.site.Set(address, fmt.Sprintf("10.0.0.%d", m.Index()+1))
+	return func() {
+		delete(m.site.placeholders, name)
+		delete(m.site.placeholders, address)
+	}
+}
 
 // WriteFile creates a file that commands refer to, such as /etc/etcd-monitor/etcd-monitor.yml or
 // monitor.yml, and returns its real path. The example addresses in it are replaced.
