@@ -74,7 +74,7 @@ var example = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))
 // that remains leads to the files of the machine that runs the test.
 func (m *Machine) adapt(text string) string {
 	for placeholder, value := range m.site.placeholders {
-		text = regexp.MustCompile(`\b`+placeholder+`\b`).ReplaceAllLiteralString(text, value)
+		text = regexp.MustCompile(`\b`+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllLiteralString(text, value)
 	}
 
 	return example.ReplaceAllStringFunc(text, func(found string) string {

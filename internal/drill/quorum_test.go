@@ -72,16 +72,15 @@ var quorumDrills = []Drill{{
 		s.Recovered(3)
 	},
 }, {
-	Name:    "the disks of two members are lost, with authentication",
+	Name:    "the disks of two members are lost, with authentication and certificates",
 	Follows: []string{fromDataDir},
 	Options: secured,
-	Run: func(s *Site) {
-		s.Machine(2).Lose()
-		s.Machine(3).Lose()
-
-		carryOut(s, s.Machine(1).Follow(fromDataDir))
-		s.Recovered(3)
-	},
+	Run:     recoverFromDataDir,
+}, {
+	Name:    "the disks of two members are lost, with authentication alone",
+	Follows: []string{fromDataDir},
+	Options: etcdtest.Options{Auth: secured.Auth},
+	Run:     recoverFromDataDir,
 }, {
 	Name:    "the only member has got a second one that never starts",
 	Follows: []string{fromSurvivor},
@@ -138,6 +137,18 @@ var quorumDrills = []Drill{{
 		s.Shows(s.Machine(1).Run("etcdctl get x -w fields"), `"Revision" : 10000000`)
 	},
 }}
+
+func recoverFromDataDir(s *Site) {
+	s.Machine(2).Lose()
+	s.Machine(3).Lose()
+
+	// The directory of the running member itself has a locked database, and so no member list.
+	printed := s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
+	s.Shows(printed, " member add ")
+
+	carryOut(s, s.Machine(1).Follow(fromDataDir))
+	s.Recovered(3)
+}
 
 var (
 	namedMachine = regexp.MustCompile(`^On (?:the machine of )?m(\d)`)

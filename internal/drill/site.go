@@ -103,6 +103,7 @@ func (s *Site) connect() {
 		"export PROM":           false,
 	}
 	s.Set("PASSWORD", o.Auth.RootPassword)
+	s.Set("https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379", strings.Join(s.Cluster.Endpoints(), ","))
 	for _, command := range sections(string(page))[0].blocks[0] {
 		variable, _, _ := strings.Cut(command, "=")
 		if needed, optional := applies[variable]; needed || !optional {

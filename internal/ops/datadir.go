@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+	berrors "go.etcd.io/bbolt/errors"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -36,8 +37,10 @@ var errNoLog = errors.New("it contains no etcd write-ahead log")
 type Log struct {
 	Member, Cluster cluster.ID
 	Term, Commit    uint64 // raft term and the last index that the member knows to be committed
-	// Members is the member list in the database. It is empty if that cannot be read.
-	Members []cluster.ListedMember
+	// Members is the member list in the database. It is empty if that cannot be read, and
+	// MembersErr then says why.
+	Members    []cluster.ListedMember
+	MembersErr error
 }
 
 // ReadDataDir reads the write-ahead log of a stopped member. It changes nothing.
@@ -64,7 +67,7 @@ func ReadDataDir(dir string) (Log, error) {
 			return Log{}, fmt.Errorf("data directory %s: %s: %w", dir, filepath.Base(name), err)
 		}
 		if l.Commit > 0 {
-			l.Members, _ = StoredMembers(filepath.Join(dir, "member", "snap", "db"))
+			l.Members, l.MembersErr = StoredMembers(filepath.Join(dir, "member", "snap", "db"))
 			return l, nil
 		}
 	}
@@ -97,7 +100,10 @@ func eachStored(file, bucket string, visit func(value []byte) error) (err error)
 		}
 	}()
 
-	db, err := bbolt.Open(file, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Second}) // a running member locks it
+	db, err := bbolt.Open(file, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
+	if errors.Is(err, berrors.ErrTimeout) {
+		return errors.New("a running member has locked it, so use a copy")
+	}
 	if err != nil {
 		return err
 	}

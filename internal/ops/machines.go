@@ -32,9 +32,11 @@ func Start(text string, pods ...string) ByHand {
 	return ByHand{Text: text, Commands: []string{"systemctl start --no-block etcd"}, Kubeadm: startPods(pods...)}
 }
 
+// moveAway returns the command that empties a data directory. The old data get a new directory each
+// time, so that a second attempt neither fails nor replaces those of the first.
 func moveAway(dataDir string) []string {
-	data, old := config.ShellQuote(dataDir+"/member"), config.ShellQuote(dataDir+".old")
-	return []string{fmt.Sprintf("if [ -e %s ]; then mkdir %s && mv %s %s; fi", data, old, data, old)}
+	data, old := config.ShellQuote(dataDir+"/member"), config.ShellQuote(dataDir+".old.XXXX")
+	return []string{fmt.Sprintf(`[ ! -e %s ] || mv %s "$(mktemp -d %s)"`, data, data, old)}
 }
 
 func manifestsIn(directory string, pods []string) string {

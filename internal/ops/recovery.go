@@ -73,7 +73,7 @@ func Recover(f Facts, logs map[string]Log, snapshot string, on Machines) Recover
 	r.Refusals = append(r.Refusals, strangers(&f, logs)...)
 	for _, s := range r.Survivors[min(1, len(r.Survivors)):] {
 		if s.id == r.Survivors[0].id {
-			r.Refusals = append(r.Refusals, "member "+s.ID+" was found twice: give each data directory only once, and none of a running member")
+			r.Refusals = append(r.Refusals, "member "+s.ID+" was found twice: give only one data directory of each member, and none that is ahead of a running one, unless you stop that")
 		}
 	}
 	if len(r.Refusals) == 0 && !f.HasQuorum.OK {
@@ -85,6 +85,9 @@ func Recover(f Facts, logs map[string]Log, snapshot string, on Machines) Recover
 	case len(r.Refusals) > 0:
 	case len(r.Survivors) > 0:
 		r.fromSurvivor(&f, on)
+		if len(r.members) == 0 {
+			r.addUnknown(logs[r.Survivors[0].Where].MembersErr, on.Ctl(nil))
+		}
 		if snapshot != "" {
 			r.Lost += fmt.Sprintf(" The snapshot is not used, because it is older. If the data of %s are damaged, run: etcd-monitor ctl snapshot restore %s", r.Survivors[0].Member, config.ShellQuote(snapshot))
 		}
@@ -130,7 +133,14 @@ func (r *Recovery) survivors(f *Facts, logs map[string]Log) []Survivor {
 			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: committed, id: m.ID})
 		}
 	}
+	running := len(list)
 	for dir, l := range logs {
+		// People give the directories of running members because these may not answer without a
+		// quorum. If one does, its answer is at least as recent.
+		answers := func(s Survivor) bool { return s.id == l.Member && s.Committed >= l.Commit }
+		if slices.ContainsFunc(list[:running], answers) {
+			continue
+		}
 		list = append(list, Survivor{ID: l.Member.String(), Where: dir, Term: l.Term, Committed: l.Commit, id: l.Member})
 	}
 	slices.SortFunc(list, func(a, b Survivor) int {
@@ -223,6 +233,20 @@ func (r *Recovery) addOthers(f *Facts, origin cluster.ID, ctl string) {
 			Commands: []string{fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, config.ShellQuote(l.Name), config.ShellQuote(strings.Join(l.PeerURLs, ",")))},
 		})
 	}
+}
+
+// addUnknown adds the step that takes the place of those of addOthers if there is no member list.
+// cause is nil if the survivor is running and has not returned one.
+func (r *Recovery) addUnknown(cause error, ctl string) {
+	why := "no member has returned the member list"
+	if cause != nil {
+		why = cause.Error()
+	}
+
+	r.Steps = append(r.Steps, ByHand{
+		Text:     "Add the other members again, one at a time, with their names and peer URLs. These are unknown: " + why + ".",
+		Commands: []string{ctl + " member add NAME --peer-urls=URL --promote"},
+	})
 }
 
 // needed returns how many members must run for a quorum.
