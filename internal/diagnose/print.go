@@ -354,37 +354,3 @@ func text(b *strings.Builder, r Report, colours bool) {
 		}
 	}
 }
-
-// inert escapes Markdown, because reports contain untrusted names from etcd.
-var inert = strings.NewReplacer("|", `\|`, "`", "'", "<", "&lt;", "*", `\*`, "_", `\_`, "[", `\[`)
-
-func markdown(b *strings.Builder, r Report) {
-	fmt.Fprintf(b, "# %s is %s\n\n%s\n", inert.Replace(textfile.Visible(r.Cluster)), r.Health, r.Time.Format("2006-01-02 15:04:05 UTC"))
-	for _, s := range sections(r) {
-		fmt.Fprintf(b, "\n## %s\n\n", s.title)
-		for i, row := range s.table {
-			for _, cell := range row {
-				b.WriteString("| " + inert.Replace(cell) + " ")
-			}
-			b.WriteString("|\n")
-			if i == 0 {
-				b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
-			}
-		}
-		if len(s.table) > 0 && len(s.items) > 0 {
-			b.WriteString("\n")
-		}
-		for _, it := range s.items {
-			if it.word != "" {
-				it.word = "**" + it.word + "**: "
-			}
-			fmt.Fprintf(b, "* %s%s\n", it.word, inert.Replace(it.text))
-			for _, detail := range it.details {
-				fmt.Fprintf(b, "  * %s\n", inert.Replace(detail))
-			}
-			if len(it.commands) > 0 {
-				fmt.Fprintf(b, "  ```sh\n  %s\n  ```\n", strings.Join(it.commands, "\n  "))
-			}
-		}
-	}
-}
