@@ -86,7 +86,8 @@ type api struct {
 	probes  sync.Map      // http.Handler by cluster name
 	limits  *limits
 	answers answers
-	streams *places
+	streams *places // of events
+	updates *places // streams of pages, which must not use up the places for events
 	scopes  *scopes
 }
 
@@ -96,13 +97,21 @@ func New(o Options) http.Handler { return newAPI(o).handler() }
 func newAPI(o Options) *api {
 	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
 	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultConcurrent)
-	return &api{Options: o, began: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings), streams: newPlaces(o.Settings.MaxConcurrent), scopes: &scopes{}}
+	return &api{
+		Options: o, began: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
+		streams: newPlaces(o.Settings.MaxConcurrent), updates: newPlaces(o.Settings.MaxConcurrent), scopes: &scopes{},
+	}
 }
 
 // OpenPaths returns the paths that need no authentication, even if the server requires a
-// password for all others: they only show the state of etcd-monitor itself.
+// password for all others: they only show the state of etcd-monitor itself. Without the prefix,
+// they only name the right path, which a probe that has no password must see too.
 func OpenPaths(prefix string) []string {
-	return []string{prefix + "/health", prefix + "/-/healthy", prefix + "/-/ready"}
+	var paths []string
+	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
+		paths = append(paths, prefix+path, path)
+	}
+	return slices.Compact(paths)
 }
 
 // VitalPaths returns the paths that scrapes and health checks need.
@@ -263,7 +272,7 @@ func (a *api) handler() http.Handler {
 	others.SetDenyHandler(a.errorsFor(deny))
 	everything := others.Handler(a.forCaller(a.routed()))
 	shared := identified(sharing(a.Settings.CORS, everything))
-	return httpserver.WithPrefix(a.Prefix, apart(shared, everything))
+	return a.belowPrefix(apart(shared, everything))
 }
 
 // errorsFor serves f, with errors in JSON below the API and as text elsewhere.

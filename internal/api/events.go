@@ -172,11 +172,11 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 	if r.Method == http.MethodHead {
 		return nil
 	}
-	client := clientOf(r)
-	if !a.streams.enter(client) {
-		return refuse(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").after(heartbeat)
+	leave, err := a.streams.admitStream(w, r)
+	if err != nil {
+		return err
 	}
-	defer a.streams.leave(client)
+	defer leave()
 	return httpserver.Stream(w, r, func(ctx context.Context, w io.Writer) error {
 		// With this ID, a client that is disconnected before the first event misses none.
 		if _, err := fmt.Fprintf(w, "id: %d\nretry: %d\n\n", filter.After, retry); err != nil {

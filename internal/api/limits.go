@@ -119,6 +119,16 @@ func (p *places) leave(client string) {
 	}
 }
 
+// admitStream takes a place for the stream that r requests. The caller must call leave at its end.
+func (p *places) admitStream(w http.ResponseWriter, r *http.Request) (leave func(), err error) {
+	client := clientOf(r)
+	if !p.enter(client) {
+		w.Header().Set("Connection", "close") // it would count against the connections of other clients
+		return nil, refuse(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").after(heartbeat)
+	}
+	return func() { p.leave(client) }, nil
+}
+
 func newLimits(c config.API) *limits {
 	return &limits{settings: c, places: newPlaces(c.MaxConcurrent), clients: map[string]*rate.Limiter{}}
 }

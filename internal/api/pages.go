@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/common/version"
 
@@ -24,6 +25,9 @@ func (a *api) pages() (table []route) {
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
 	}
 	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {
+		if strings.HasSuffix(path, "/live") {
+			serve = a.limitedUpdates(serve)
+		}
 		add("GET "+path, toRead, httpserver.Handler(a.Logger, serve))
 	})
 	if a.Dashboards {
@@ -35,6 +39,18 @@ func (a *api) pages() (table []route) {
 		add("POST "+httpserver.LogoutPath, nothing, httpserver.Handler(a.Logger, a.Login.End))
 	}
 	return table
+}
+
+// limitedUpdates serves the stream that updates a page, if there is a place for it.
+func (a *api) limitedUpdates(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		leave, err := a.updates.admitStream(w, r)
+		if err != nil {
+			return err
+		}
+		defer leave()
+		return serve(w, r)
+	}
 }
 
 // benchmarksOf returns the runs of a cluster for its page, newest first.

@@ -91,7 +91,7 @@ func (a *api) only(visible some) *api {
 		}
 		return name
 	}
-	return &api{Options: o, began: a.began, proxied: a.proxied, limits: a.limits, streams: a.streams, scopes: a.scopes}
+	return &api{Options: o, began: a.began, proxied: a.proxied, limits: a.limits, streams: a.streams, updates: a.updates, scopes: a.scopes}
 }
 
 // some is the set of clusters that a caller may see.

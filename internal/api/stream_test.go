@@ -191,3 +191,47 @@ func memory() int64 {
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapInuse + m.StackInuse)
 }
+
+// TestEveryStreamIsLimited finds the streams among all routes, by their content type.
+func TestEveryStreamIsLimited(t *testing.T) {
+	const most = 2
+	fill := strings.NewReplacer("{cluster}", "prod", "{member}", "m0", "{$}", "")
+	limit := func(a *api) {
+		a.Settings.MaxConcurrent = most
+		*a = *newAPI(a.Options) //nolint:govet // it is not in use yet
+	}
+
+	var routes []route
+	url, _, _ := running(t, func(a *api) { routes = a.routes() })
+	streams := 0
+	for _, r := range routes {
+		path, reads := strings.CutPrefix(fill.Replace(r.pattern), "GET ")
+		if !reads || listen(t, http.DefaultClient, url+path, "").Header.Get("Content-Type") != "text/event-stream" {
+			continue
+		}
+		streams++
+
+		t.Run(path, func(t *testing.T) {
+			url, _, _ := running(t, limit)
+			var open *listening
+			for range most {
+				if open = listen(t, http.DefaultClient, url+path, ""); open.StatusCode != http.StatusOK {
+					t.Fatalf("within the limit: %s", open.Status)
+				}
+			}
+			if over := listen(t, http.DefaultClient, url+path, ""); over.StatusCode != http.StatusServiceUnavailable || !over.Close {
+				t.Fatalf("beyond the limit: %s, connection closed: %v", over.Status, over.Close)
+			}
+
+			open.leave()
+			for deadline := time.Now().Add(time.Minute); listen(t, http.DefaultClient, url+path, "").StatusCode != http.StatusOK; {
+				if time.Now().After(deadline) {
+					t.Fatal("a stream that has ended keeps its place")
+				}
+			}
+		})
+	}
+	if streams < 5 {
+		t.Errorf("only %d streams were found", streams)
+	}
+}
