@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
@@ -36,7 +37,7 @@ func (d *driver) clean(ctx context.Context, k keyspace, limit time.Duration) err
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("keys may be left below %q (etcdctl del --prefix %s): %w", k.prefix, k.prefix, err)
+		return fmt.Errorf("keys may be left below %q (etcdctl del --prefix %s): %w", k.prefix, config.ShellQuote(k.prefix), err)
 	}
 	return nil
 }

@@ -54,17 +54,22 @@ const (
 // checkEngine writes, reads and deletes some keys of the run through the
 // engine, and fails if a result is wrong. It does not measure time. It reads
 // the keys with grpc-go too, which also shows whether failed calls are the
-// cluster's fault.
-func (d *driver) checkEngine(ctx context.Context, k keyspace) error {
+// cluster's fault. wrote is false if it failed before the first write.
+func (d *driver) checkEngine(ctx context.Context, k keyspace) (wrote bool, err error) {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
-		return err
+		return false, err
 	}
 	reference, err := d.callerAt(ctx, grpc.Engine{}, endpoint, checkTimeout)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer reference.close()
+	return true, d.compareEngines(ctx, endpoint, k, reference)
+}
+
+// compareEngines repeats the check until it succeeds, or until the cause of its failure is clear.
+func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace, reference *caller) error {
 	var problem error
 	for range checkTries {
 		if problem = d.tryEngine(ctx, endpoint, k, reference); problem == nil {

@@ -57,8 +57,14 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	defer r.close()
 	id := runID()
 	r.keys, r.seed = newKeyspace(c, id), mix(uint64(time.Now().UnixNano()))
+	if err := r.checkAccess(r.ctx, r.keys, check || !c.Keep); err != nil { // the self-check and the clean-up read
+		return Report{}, err
+	}
 	if check {
-		if err := r.checkEngine(r.ctx, r.keys); err != nil {
+		switch wrote, err := r.checkEngine(r.ctx, r.keys); {
+		case err != nil && !wrote:
+			return Report{}, err
+		case err != nil:
 			r.engine = grpc.Engine{} // do not trust the other engine with the cleanup
 			return Report{}, errors.Join(err, r.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10))
 		}

@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -85,6 +86,39 @@ func TestStaleTokens(t *testing.T) {
 	r, err := Run(t.Context(), cfg)
 	if err != nil || r.Operations.Succeeded == 0 {
 		t.Errorf("%v, %+v: %+v", err, r.Operations, r.Errors)
+	}
+	if n := keysLeft(t, c); n != 0 {
+		t.Errorf("%d keys are left", n)
+	}
+}
+
+// TestWithoutPermission: with every engine and workload, the error names what the user lacks,
+// and nothing is written that could not be removed.
+func TestWithoutPermission(t *testing.T) {
+	auth := etcdtest.Auth{RootPassword: "root"}
+	lacks := map[string]string{"elsewhere": "read and write", "reader": "write", "writer": "read"}
+	for name, grant := range map[string]etcdtest.Grant{
+		"elsewhere": {Key: "/app/", RangeEnd: "/app0", Mode: clientv3.PermissionType(clientv3.PermReadWrite)},
+		"reader":    {Key: "/benchmark-test/", RangeEnd: "/benchmark-test0", Mode: clientv3.PermissionType(clientv3.PermRead)},
+		"writer":    {Key: "/benchmark-test/", RangeEnd: "/benchmark-test0", Mode: clientv3.PermissionType(clientv3.PermWrite)},
+	} {
+		auth.Roles = append(auth.Roles, etcdtest.Role{Name: name, Grants: []etcdtest.Grant{grant}})
+		auth.Users = append(auth.Users, etcdtest.User{Name: name, Password: "p", Roles: []string{name}})
+	}
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: auth, LogLevel: "error"})
+
+	for user, missing := range lacks {
+		for engine, kind := range map[string]string{EngineAuto: Write, EngineH2: Watch, EngineGRPC: Mixed} {
+			cfg := configFor(t, c)
+			cfg.Cluster.Auth, cfg.Engine, cfg.Type = config.Auth{Username: user, Password: "p"}, engine, kind
+			cfg.CleanupTimeout = 5 * time.Second
+			_, err := Run(t.Context(), cfg)
+
+			want := fmt.Sprintf(`the etcd user %q may not %s keys below "/benchmark-test/"`, user, missing)
+			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "may be left") {
+				t.Errorf("%s, %s: %v", user, engine, err)
+			}
+		}
 	}
 	if n := keysLeft(t, c); n != 0 {
 		t.Errorf("%d keys are left", n)

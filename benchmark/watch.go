@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/url"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -108,24 +109,33 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 	}
 	stream, err := pb.NewWatchClient(conn).Watch(ctx)
 	if err != nil {
-		return fmt.Errorf("endpoint %s: %w", endpoint, err)
+		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
 	err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
 		CreateRequest: &pb.WatchCreateRequest{Key: []byte(k.prefix), RangeEnd: k.end()},
 	}})
 	if err != nil {
-		return fmt.Errorf("endpoint %s: %w", endpoint, err)
+		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
 	answer, err := stream.Recv()
 	if err != nil {
-		return fmt.Errorf("endpoint %s: %w", endpoint, err)
+		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
 	if answer.GetCanceled() {
-		return fmt.Errorf("endpoint %s: rejected: %s", endpoint, answer.GetCancelReason())
+		return fmt.Errorf("endpoint %s: rejected: %s", endpoint, watchFailure(answer.GetCancelReason()))
 	}
 	owner := ws.driver.workers[i%len(ws.driver.workers)]
 	ws.wg.Go(func() { ws.receive(ctx, stream, owner, endpoint) })
 	return nil
+}
+
+// watchFailure returns what the error of a watch means. etcd also puts the text of a gRPC error
+// into the reason for a cancellation.
+func watchFailure(text string) string {
+	if _, message, ok := strings.Cut(text, " desc = "); ok {
+		text = message
+	}
+	return etcd.Plain(pb.Watch_Watch_FullMethodName, text)
 }
 
 func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
@@ -150,10 +160,10 @@ func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w 
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			ws.driver.fail(fmt.Errorf("watch: endpoint %s: %w", endpoint, err))
+			ws.driver.fail(fmt.Errorf("watch: endpoint %s: %s", endpoint, watchFailure(err.Error())))
 			return
 		case answer.GetCanceled():
-			ws.driver.fail(fmt.Errorf("watch: endpoint %s: cancelled: %s", endpoint, answer.GetCancelReason()))
+			ws.driver.fail(fmt.Errorf("watch: endpoint %s: cancelled: %s", endpoint, watchFailure(answer.GetCancelReason())))
 			return
 		}
 		p := ws.work.base.Load()
