@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -49,9 +48,15 @@ func (c *checker) documents() []*yaml.Node {
 		c.fail(nil, "", "%s", textfile.Reason(err))
 		return nil
 	}
+	// Prometheus and Alertmanager reject more of these characters than our parser.
+	if line, column, why := textfile.Unprintable(data); why != "" {
+		c.fail(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
+		return nil
+	}
 	all, err := config.Documents(data, math.MaxInt)
 	if err != nil {
-		c.broken(data, err)
+		line, column, why := config.InvalidYAML(data, err)
+		c.fail(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
 		return nil
 	}
 	var docs []*yaml.Node
@@ -75,20 +80,6 @@ func (c *checker) sound(n *yaml.Node, path string) bool {
 	}
 	c.twice(n, path)
 	return true
-}
-
-// broken records that the file is not YAML, with the character that is probably why.
-func (c *checker) broken(data []byte, err error) {
-	var where yaml.Node
-	why := ""
-	if bad, ok := errors.AsType[*yaml.LoadError](err); ok {
-		where.Line, where.Column = bad.Mark.Line, bad.Mark.Column
-		why = cmp.Or(textfile.Explain(data, bad.Mark.Line), textfile.Explain(data, bad.ContextMark.Line))
-	}
-	if why != "" {
-		why = ": " + why
-	}
-	c.fail(&where, "", "invalid YAML: %s%s", err, why)
 }
 
 // twice finds duplicate keys, of which only one would take effect.

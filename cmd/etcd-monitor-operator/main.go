@@ -20,8 +20,10 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/operator"
+	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
 func main() {
@@ -53,7 +55,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 		return err
 	}
 	if *prepare {
-		base, err := os.ReadFile(o.Config)
+		base, err := textfile.ReadRegular(o.Config, config.MaxFile)
 		if err != nil {
 			return err
 		}
@@ -63,6 +65,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	defer logging.Capture(logger)()
 	klog.SetSlogLogger(logger)
 	o.Logger = logger
 	var named bool

@@ -143,6 +143,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		return err
 	}
 	defer func() { _ = flush() }()
+	defer logging.Capture(log)()
 	c.Logger = log
 	bar := newProgress(stderr, f.quiet)
 	c.Progress = bar.show

@@ -46,7 +46,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		}
 		c.serve.settings.file = c.file
 	}
-	loaded, err := c.serve.load(ctx)
+	loaded, err := c.serve.load(ctx, config.Load)
 	if err != nil {
 		return err
 	}

@@ -159,7 +159,7 @@ func (g *guarded) run(ctx context.Context, t *target, args []string, stdout, std
 // parse returns the action that the arguments ask for, or nil if it has printed the help.
 func (g *guarded) parse(t *target, args []string, stdout, stderr io.Writer) (action, error) {
 	app := kingpin.New("etcd-monitor", g.help)
-	app.UsageWriter(stdout).ErrorWriter(stderr)
+	app.UsageWriter(helpWriter{stdout}).ErrorWriter(stderr)
 	app.UsageTemplate(usageTemplate).UsageFuncs(usageFuncs)
 	app.HelpFlag.Short('h').Help("Show help.")
 	helped := false

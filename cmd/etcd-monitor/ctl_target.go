@@ -94,7 +94,7 @@ func newTarget(args []string) (*target, []string, error) {
 // config returns the configuration. It is read only once, because the file may be a pipe.
 func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 	if t.loaded == nil {
-		t.loaded, _, err = loadConfig(ctx, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+		t.loaded, _, err = loadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
 	}
 	return t.loaded, err
 }

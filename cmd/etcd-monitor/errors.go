@@ -21,6 +21,9 @@ func fail(stderr io.Writer, err error) int {
 	if err == nil {
 		return exitOK
 	}
+	if _, logged := errors.AsType[loggedError](err); logged {
+		stderr = io.Discard
+	}
 	if problems, ok := errors.AsType[config.Problems](err); ok {
 		for _, p := range problems {
 			if p.Origin.Source != config.InFile { // those begin with file:line:column, which editors understand
@@ -42,6 +45,12 @@ func fail(stderr io.Writer, err error) int {
 	}
 	return exitFailed
 }
+
+// loggedError is an error that is already in the log on standard error, whose format must not be
+// broken by printing it again.
+type loggedError struct{ error }
+
+func (e loggedError) Unwrap() error { return e.error }
 
 // exitError is an error with an exit code of its own.
 type exitError struct {

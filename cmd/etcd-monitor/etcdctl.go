@@ -109,18 +109,34 @@ func (t *target) unconfigured(environ []string) bool {
 // they hold a lock.
 var needsTerminal = []string{"check", "elect", "lock"}
 
-// etcdctl runs etcdctl and returns its exit code. On a terminal, another process shows its
-// output, except for needsTerminal. If it uses the input and output
-// of this process, it replaces the process: then it gets all signals itself, and
-// even SIGKILL leaves no child that holds a lock. Windows cannot do that.
+// outputsFor returns where a command of etcdctl writes. etcdctl ignores errors of its output, so
+// this process passes on what goes to a file, as it does for a terminal.
+func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
+	command := ""
+	if _, words := leading(args); len(words) > 0 {
+		command = fullName("", words[0])
+	}
+
+	switch {
+	case slices.Contains(needsTerminal, command):
+		return direct(stdout), direct(stderr)
+	case !canFill(stdout), command == "make-mirror": // it prints too rarely to notice that this process was killed
+		return unchecked(stdout), stderr
+	case sameFile(stdout, stderr): // one pipe keeps the order of the lines
+		return stdout, stdout
+	}
+	return stdout, stderr
+}
+
+// etcdctl runs etcdctl and returns its exit code. If it uses the input and output of this
+// process, it replaces the process: then it gets all signals itself, and even SIGKILL leaves no
+// child that holds a lock. Windows cannot do that.
 func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	self, err := os.Executable()
 	if err != nil {
 		return fail(stderr, err)
 	}
-	if _, words := leading(args); len(words) > 0 && slices.Contains(needsTerminal, fullName("", words[0])) {
-		stdout, stderr = direct(stdout), direct(stderr)
-	}
+	stdout, stderr = outputsFor(args, stdout, stderr)
 	args = append([]string{etcdctlName}, args...)
 	if runtime.GOOS != "windows" && stdin == os.Stdin && stdout == os.Stdout && stderr == os.Stderr {
 		signal.Reset() // a signal that arrives before etcdctl starts must not be lost
@@ -129,10 +145,22 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 		}
 		return fail(stderr, interrupted(ctx, fmt.Errorf("start etcdctl: %w", err)))
 	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	out, checked := stdout.(*output)
+	if checked {
+		defer context.AfterFunc(out.failed, cancel)() // a watch would go on until its next event
+	}
 	cmd := exec.CommandContext(ctx, self)
 	cmd.Args, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = args, env, stdin, stdout, stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	err = runChild(cmd)
+
+	switch {
+	case checked && out.lost() != nil:
+		return fail(stderr, fmt.Errorf("standard output: %w", out.lost()))
+	case cmd.ProcessState == nil:
 		return fail(stderr, fmt.Errorf("start etcdctl: %w", err))
 	}
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {

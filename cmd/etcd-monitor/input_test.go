@@ -103,7 +103,7 @@ func used(t *testing.T, command string, flags ...string) any {
 		return stdout
 	}
 
-	file, _, err := parsed(t, func(cmd *kingpin.CmdClause) *settings { return addSettings(cmd) }, flags...).load(t.Context())
+	file, _, err := parsed(t, func(cmd *kingpin.CmdClause) *settings { return addSettings(cmd) }, flags...).load(t.Context(), config.Load)
 	if err != nil {
 		return refused(t, err)
 	}
@@ -128,7 +128,7 @@ func refused(t *testing.T, err error) string {
 func usedByServe(t *testing.T, flags []string) any {
 	t.Helper()
 	f := parsed(t, newServeFlags, flags...)
-	c, err := f.load(t.Context())
+	c, err := f.load(t.Context(), config.Load)
 	if err != nil {
 		return refused(t, err)
 	}
@@ -144,7 +144,7 @@ func usedByServe(t *testing.T, flags []string) any {
 func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 	t.Helper()
 	f := parsed(t, newBenchmarkFlags, flags...)
-	file, _, err := f.settings.load(t.Context())
+	file, _, err := f.settings.load(t.Context(), config.Load)
 	if err != nil {
 		return refused(t, err)
 	}

@@ -16,7 +16,7 @@ import (
 func TestLogFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "app.log")
 	l := config.Logging{Output: "file", File: config.LogFile{Path: path, MaxSize: 1}}
-	log, done, err := openLog(l, &slog.LevelVar{}, io.Discard, io.Discard)
+	log, done, err := openLog(t.Context(), l, &slog.LevelVar{}, io.Discard, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestLogFile(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 	l.File.Path = filepath.Dir(path)
-	if _, _, err := openLog(l, &slog.LevelVar{}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "logging.file.path") {
+	if _, _, err := openLog(t.Context(), l, &slog.LevelVar{}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "logging.file.path") {
 		t.Errorf("a directory: %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"runtime"
@@ -18,6 +19,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
@@ -36,17 +38,17 @@ func main() {
 		completeVersion(info)
 	}
 
-	stderr := onScreen(os.Stderr)
+	forwardGRPCLog()
+	var stray []config.Warning
 	if !slices.Contains(os.Args, "--completion-bash") {
-		// A comment, because the output of some commands is passed to a shell.
-		(&input{comment: slices.Contains(os.Args, "ctl")}).print(stderr, unknownVariables(os.Environ()))
+		stray = unknownVariables(os.Environ())
 	}
-	os.Exit(run(os.Args[1:], onScreen(os.Stdout), stderr))
+	os.Exit(run(os.Args[1:], onScreen(os.Stdout), onScreen(os.Stderr), stray...))
 }
 
 // run is the whole program. The first interrupt shuts it down gracefully, the second kills
-// it.
-func run(args []string, stdout, stderr io.Writer) int {
+// it. stray are the warnings about variables that no command has.
+func run(args []string, stdout, stderr io.Writer, stray ...config.Warning) int {
 	// @file stands for the arguments in that file, except for ctl, whose keys and values may
 	// begin with @.
 	kingpin.EnableFileExpansion = len(args) == 0 || args[0] != "ctl"
@@ -57,7 +59,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	return runContext(ctx, args, stdout, stderr)
+	return runContext(ctx, args, stdout, stderr, stray...)
 }
 
 // action runs a command. It returns a usageError if the command line is invalid.
@@ -69,11 +71,23 @@ type verb struct {
 	run  action
 }
 
-func runContext(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+// runContext runs a command line until ctx ends. It fails if the output could not be written.
+func runContext(ctx context.Context, args []string, stdout, stderr io.Writer, stray ...config.Warning) int {
+	out := newOutput(stdout)
+	code := dispatch(ctx, args, out, stderr, stray)
+	if err := out.lost(); err != nil && code == exitOK {
+		return fail(stderr, fmt.Errorf("standard output: %w", err))
+	}
+	return code
+}
+
+// dispatch runs the command that args name.
+func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, stray []config.Warning) int {
 	if err := checkVariables(os.Environ()); err != nil {
 		return fail(stderr, usageError{err})
 	}
 	if len(args) > 0 && args[0] == "ctl" {
+		(&input{comment: true}).print(stderr, stray) // the output of some commands is passed to a shell
 		return ctl(ctx, args[1:], stdout, stderr)
 	}
 	app, verbs := newApp(stdout, stderr)
@@ -84,9 +98,18 @@ func runContext(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		_, err := fmt.Fprintln(stdout, strings.Join(complete(app, args[1:]), "\n"))
 		return fail(stderr, err)
 	}
-	name, err := parseLine(app, args)
+	name, err := parseWithFiles(ctx, app, args)
+	if err != nil && ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
+		return fail(stderr, err)
+	}
+	if name != "serve" || ended >= 0 { // serve has them in its log
+		(&input{}).print(stderr, stray)
+	}
 	if ended >= 0 {
 		return ended
+	}
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "write" { // kingpin prints its scripts itself
+		return fail(stderr, err)
 	}
 	if err != nil {
 		return fail(stderr, usageError{suggest(app, err)})
@@ -99,10 +122,19 @@ func runContext(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	return fail(stderr, fmt.Errorf("unknown command %q", name))
 }
 
+// parseWithFiles is parseLine, which ends with ctx even if an @file is a pipe to which nobody
+// writes.
+func parseWithFiles(ctx context.Context, app *kingpin.Application, args []string) (string, error) {
+	if !slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "@") }) {
+		return parseLine(app, args)
+	}
+	return textfile.Await(ctx, func() (string, error) { return parseLine(app, args) })
+}
+
 // newApp declares all commands with their flags.
 func newApp(stdout, stderr io.Writer) (*kingpin.Application, []verb) {
 	app := kingpin.New("etcd-monitor", "Monitors etcd clusters: metrics for Prometheus, a status page, an API, and tools for diagnosis and benchmarks.")
-	app.UsageWriter(stdout).ErrorWriter(stderr)
+	app.UsageWriter(helpWriter{stdout}).ErrorWriter(stderr)
 	app.UsageTemplate(usageTemplate).UsageFuncs(usageFuncs)
 	app.Version(version.Print("etcd-monitor")).VersionFlag.NoEnvar()
 	app.HelpFlag.Short('h').Help("Show help. With a command, show the help of that command.").NoEnvar()

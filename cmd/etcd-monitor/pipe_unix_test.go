@@ -5,11 +5,14 @@ package main
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
 )
 
 // TestPipe: a command that waits for a pipe to which nobody writes ends with a signal.
@@ -21,7 +24,7 @@ func TestPipe(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, args := range []string{
-		"check config PIPE", "check rules PIPE", "check alertmanager PIPE", "benchmark compare PIPE PIPE", "ctl batch PIPE", "ctl snapshot check PIPE", "ctl census PIPE", "ctl census FILE --since=PIPE",
+		"@PIPE", "check config PIPE", "check rules PIPE", "check alertmanager PIPE", "benchmark compare PIPE PIPE", "ctl batch PIPE", "ctl snapshot check PIPE", "ctl census PIPE", "ctl census FILE --since=PIPE",
 		"import --storage.path=" + filepath.Join(t.TempDir(), "h.db") + " PIPE", "serve --config.file=PIPE", "serve --endpoints=127.0.0.1:1 --web.listen-address=127.0.0.1:0 --web.config.file=PIPE",
 	} {
 		var out bytes.Buffer
@@ -43,4 +46,45 @@ func TestQuotedVariables(t *testing.T) {
 	if code := runContext(t.Context(), []string{"check", "config"}, &out, &out); code != exitUsage || !strings.Contains(out.String(), "ETCD_MONITOR_STORAGE_PATH: the quotes") {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
+}
+
+// TestPipeAtReload: each file that a reload reads becomes a pipe in turn. That reload fails, and
+// the next one works.
+func TestPipeAtReload(t *testing.T) {
+	dir := t.TempDir()
+	ca, err := etcdtest.NewCA(dir, "ca")
+	etcdtest.OK(t, err)
+	file, password, targets := filepath.Join(dir, "monitor.yml"), filepath.Join(dir, "password"), filepath.Join(dir, "targets.yml")
+	write(t, password, "a password\n")
+	write(t, targets, "- targets: ['https://127.0.0.1:1']\n")
+	write(t, file, "clusters:\n- {name: a, file: targets.yml, tls: {enabled: true, ca_file: '"+ca.File+"'}, auth: {username: u, password_file: password}}\n")
+	p := program(t, "--config.file="+file, "--web.listen-address=127.0.0.1:0")
+
+	for _, name := range []string{file, password, targets, ca.File} {
+		etcdtest.OK(t, os.Rename(name, name+".good"))
+		etcdtest.OK(t, syscall.Mkfifo(name, 0o600))
+		if code, why := reload(t, p.url); code != http.StatusInternalServerError || !strings.Contains(why, name+": not a regular file") {
+			t.Errorf("%s is a pipe: %d %s", name, code, why)
+		}
+
+		etcdtest.OK(t, os.Rename(name+".good", name))
+		if code, why := reload(t, p.url); code != http.StatusOK {
+			t.Errorf("%s is a file again: %d %s", name, code, why)
+		}
+	}
+	p.end()
+}
+
+// TestPipeAtStart: the configuration can come from a pipe, as with --config.file=<(...).
+func TestPipeAtStart(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	etcdtest.OK(t, syscall.Mkfifo(pipe, 0o600))
+	written := make(chan error, 1)
+	go func() { written <- os.WriteFile(pipe, []byte(monitorFile(50, "east")), 0o600) }()
+
+	p := program(t, "--config.file="+pipe, "--web.listen-address=127.0.0.1:0")
+	etcdtest.OK(t, <-written)
+	_, metrics := get(t, p.url+"/metrics")
+	contains(t, metrics, []string{`etcd_monitor_cluster_up{cluster="east"} 0`}, nil)
+	p.end()
 }

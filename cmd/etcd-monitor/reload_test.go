@@ -24,6 +24,7 @@ func TestMain(m *testing.M) {
 	runEtcdctl()
 	runCurl()
 	runEtcdutl()
+	forwardGRPCLog()
 	if os.Getenv("RUN_AS_PROGRAM") != "" {
 		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 	}
@@ -42,13 +43,19 @@ type process struct {
 // program starts the program and waits until it listens.
 func program(t *testing.T, args ...string) *process {
 	t.Helper()
+	return programWith(t, nil, args...)
+}
+
+// programWith is program with further variables.
+func programWith(t *testing.T, variables []string, args ...string) *process {
+	t.Helper()
 	p := &process{t: t, log: &buffer{}, done: make(chan error, 1)}
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	p.cmd = exec.Command(exe, args...) //nolint:noctx // ended by the test
-	p.cmd.Env = []string{"RUN_AS_PROGRAM=1", "PATH=" + os.Getenv("PATH"), "GOCOVERDIR=" + t.TempDir()}
+	p.cmd.Env = append([]string{"RUN_AS_PROGRAM=1", "PATH=" + os.Getenv("PATH"), "GOCOVERDIR=" + t.TempDir()}, variables...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)

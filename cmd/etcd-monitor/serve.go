@@ -25,6 +25,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
 const defaultListen = ":8080"
@@ -62,7 +63,9 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 }
 
 func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
+	stray := unknownVariables(os.Environ())
 	if f.benchmark {
+		f.settings.print(stderr, stray)
 		f.settings.warn(stderr, idle{true, "* !run-benchmark !config.file !benchmark-type !benchmark-ops !" + strings.Join(clusterFlags(), " !"), "--run-benchmark does not serve"})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
@@ -73,12 +76,15 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	signal.Ignore(syscall.SIGPIPE) // monitoring goes on if the reader of the log has ended
 	defer signal.Reset(syscall.SIGPIPE)
 
-	c, err := f.load(ctx)
+	c, err := f.load(ctx, config.Load)
 	if err != nil {
+		f.settings.print(stderr, stray) // one of them may be the cause
 		return blame(err)
 	}
+
 	var level slog.LevelVar
-	log, done, err := openLog(c.File.Logging(), &level, stdout, stderr)
+	settings := c.File.Logging()
+	log, done, err := openLog(ctx, settings, &level, unchecked(stdout), stderr) // the log reports its own losses
 	if err != nil {
 		return err
 	}
@@ -87,11 +93,24 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 			fmt.Fprintf(stderr, "etcd-monitor: %v\n", err)
 		}
 	}()
+	defer logging.Capture(log)()
+
+	c.Warnings = append(stray, c.Warnings...)
+	err = f.serve(ctx, c, log, &level, hangups)
+	if err != nil && settings.Format == "json" && settings.Output != "stdout" && settings.Output != "file" {
+		log.Error("cannot serve", "err", err)
+		return loggedError{err}
+	}
+	return err
+}
+
+// serve runs the server until ctx ends.
+func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *slog.Logger, level *slog.LevelVar, hangups <-chan os.Signal) error {
 	options, err := f.options(ctx, c)
 	if err != nil {
 		return usageError{err}
 	}
-	options.Logger, options.LogLevel = log, &level
+	options.Logger, options.LogLevel = log, level
 	log.Info("starting etcd-monitor", "version", version.Version, "revision", version.GetRevision(), "go", version.GoVersion)
 	a, err := app.New(options)
 	if err != nil {
@@ -110,14 +129,14 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 
 // openLog opens the configured log. The caller must call done after the last line; it reports
 // lines that could not be written.
-func openLog(l config.Logging, level *slog.LevelVar, stdout, stderr io.Writer) (log *slog.Logger, done func() error, err error) {
+func openLog(ctx context.Context, l config.Logging, level *slog.LevelVar, stdout, stderr io.Writer) (log *slog.Logger, done func() error, err error) {
 	o := logging.Options{Writer: stderr, Level: l.Level, Format: l.Format, Var: level}
 	end := func() error { return nil }
 	switch l.Output {
 	case "stdout":
 		o.Writer = stdout
 	case "file":
-		f, err := logging.File(l.File).Open()
+		f, err := textfile.Await(ctx, logging.File(l.File).Open) // a pipe waits for its reader
 		if err != nil {
 			return nil, nil, fmt.Errorf("logging.file.path: %w", err)
 		}
@@ -154,8 +173,20 @@ func runReloading(ctx context.Context, a *app.App, log *slog.Logger, hangups <-c
 	return a.Run(ctx)
 }
 
-func (f *serveFlags) load(ctx context.Context) (app.Configuration, error) {
-	file, warnings, err := f.settings.load(ctx)
+// reloadTimeout limits the checks of a reload, which also look at directories. Further reloads
+// wait for it.
+const reloadTimeout = 20 * time.Second
+
+// reload is load for a server that is running.
+func (f *serveFlags) reload(ctx context.Context) (app.Configuration, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, reloadTimeout,
+		fmt.Errorf("the files and directories that %s names did not respond within %s", f.settings.file, reloadTimeout))
+	defer cancel()
+	return f.load(ctx, config.Reload)
+}
+
+func (f *serveFlags) load(ctx context.Context, with loader) (app.Configuration, error) {
+	file, warnings, err := f.settings.load(ctx, with)
 	if err != nil {
 		return app.Configuration{}, err
 	}
@@ -224,7 +255,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 		o.Prefix = strings.TrimRight(o.ExternalURL.Path, "/")
 	}
 	if f.settings.file != "" {
-		o.Load = func() (app.Configuration, error) { return f.load(ctx) }
+		o.Load = func() (app.Configuration, error) { return f.reload(ctx) }
 	}
 	return o, nil
 }

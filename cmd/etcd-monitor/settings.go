@@ -55,7 +55,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 }
 
 // load reads the configuration file and applies flags and variables.
-func (s *settings) load(ctx context.Context) (*config.File, []config.Warning, error) {
+func (s *settings) load(ctx context.Context, with loader) (*config.File, []config.Warning, error) {
 	o := config.Overrides{Flags: map[string]string{}, LookupEnv: os.LookupEnv}
 	for _, f := range s.flags {
 		if f.given {
@@ -65,7 +65,7 @@ func (s *settings) load(ctx context.Context) (*config.File, []config.Warning, er
 	if s.collectors != nil {
 		o.Collectors = s.collectors()
 	}
-	return loadConfig(ctx, s.file, o)
+	return loadConfig(ctx, with, s.file, o)
 }
 
 // clusterSections are the sections that say which clusters there are.
@@ -74,7 +74,7 @@ var clusterSections = []string{"etcd", "clusters"}
 // use loads the configuration for a command that uses these sections, and warns about what has no
 // effect in them.
 func (s *settings) use(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
-	file, _, err := s.load(ctx)
+	file, _, err := s.load(ctx, config.Load)
 	if err != nil {
 		return nil, blame(err)
 	}
@@ -82,12 +82,14 @@ func (s *settings) use(ctx context.Context, stderr io.Writer, sections ...string
 	return file, nil
 }
 
-// loadConfig is config.Load, which ends with ctx even if the file is a pipe to which nobody
-// writes.
-func loadConfig(ctx context.Context, file string, o config.Overrides) (*config.File, []config.Warning, error) {
+// loader is config.Load or config.Reload.
+type loader func(file string, o config.Overrides) (*config.File, []config.Warning, error)
+
+// loadConfig calls load, but ends with ctx even if the file is a pipe to which nobody writes.
+func loadConfig(ctx context.Context, load loader, file string, o config.Overrides) (*config.File, []config.Warning, error) {
 	var warnings []config.Warning
 	f, err := textfile.Await(ctx, func() (f *config.File, err error) {
-		f, warnings, err = config.Load(file, o)
+		f, warnings, err = load(file, o)
 		return f, err
 	})
 	if err != nil {

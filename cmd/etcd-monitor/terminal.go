@@ -23,8 +23,9 @@ func onScreen(file *os.File) io.Writer {
 }
 
 // direct returns the terminal behind a screen, for output with control characters of our own.
-// Any other writer is returned as it is.
+// Any other writer is returned as unchecked does.
 func direct(w io.Writer) io.Writer {
+	w = unchecked(w)
 	if s, ok := w.(*screen); ok {
 		return s.file
 	}

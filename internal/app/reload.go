@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
 // Configuration is the configuration from file, flags and environment, with the resulting
@@ -111,7 +112,7 @@ func (a *App) fileChanged() bool {
 	a.reload.Lock()
 	defer a.reload.Unlock()
 	if a.failed != "" {
-		_, err := os.Stat(a.opts.Path)
+		_, err := textfile.Promptly(a.opts.Path, func() (os.FileInfo, error) { return os.Stat(a.opts.Path) })
 		return err == nil
 	}
 	return a.inForce.Load().Changed(a.opts.Path)

@@ -10,8 +10,18 @@ import (
 
 // Load reads the configuration file at path, if any, and combines it with flags and
 // environment variables. If anything is invalid, the error is a Problems that lists
-// everything that is wrong.
+// everything that is wrong. Unlike other files, this one may be a pipe.
 func Load(path string, o Overrides) (*File, []Warning, error) {
+	return loadWith(textfile.Read, path, o)
+}
+
+// Reload is Load for a process that is already running: it does not wait for a pipe, or for a
+// file system that does not respond.
+func Reload(path string, o Overrides) (*File, []Warning, error) {
+	return loadWith(textfile.ReadRegular, path, o)
+}
+
+func loadWith(read func(name string, most int64) ([]byte, error), path string, o Overrides) (*File, []Warning, error) {
 	name := path
 	if strings.Contains(path, "://") { // not a file, but it will appear in an error
 		name = Masked(path)
@@ -20,7 +30,7 @@ func Load(path string, o Overrides) (*File, []Warning, error) {
 	var data []byte
 	if path != "" {
 		var err error
-		if data, err = textfile.Read(path, MaxFile); err != nil { // may be a pipe, unlike other files
+		if data, err = read(path, MaxFile); err != nil {
 			return nil, nil, Problems{{Origin: Origin{Source: InFile, Name: name}, Message: textfile.Reason(err).Error()}}
 		}
 	}

@@ -48,22 +48,10 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	}
 	// Two documents are enough to detect that there is more than one.
 	docs, err := Documents(data, 2, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
-	var bad *yaml.LoadError
 	switch {
-	case errors.As(err, &bad):
-		// For an unterminated part, its beginning is more helpful than the place where the
-		// parser noticed.
-		mark := bad.Mark
-		message := redact(bad.Message)
-		if bad.ContextMark.Line > 0 && bad.ContextMark.Line < mark.Line {
-			message += fmt.Sprintf(" (%s that begins at line %d)", strings.TrimPrefix(bad.ContextMsg, "while "), bad.ContextMark.Line)
-		}
-		if why := cmp.Or(textfile.Explain(data, mark.Line), textfile.Explain(data, bad.ContextMark.Line)); why != "" {
-			message += ": " + why
-		}
-		return fail(mark.Line, mark.Column, "invalid YAML: %s", message)
 	case err != nil:
-		return fail(0, 0, "invalid YAML: %s", redact(err.Error()))
+		line, column, message := InvalidYAML(data, err)
+		return fail(line, column, "invalid YAML: %s", redact(message))
 	case len(docs) > 1:
 		return fail(docs[1].Line, docs[1].Column, "a second document begins here: a configuration file must have only one")
 	case len(docs) == 0, len(docs[0].Content) == 0, docs[0].Content[0].Tag == "!!null" && docs[0].Content[0].Value == "":
@@ -77,6 +65,41 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 		return fail(line, column, "%s", why)
 	}
 	return top, nil
+}
+
+// InvalidYAML returns where and why Documents has failed for data. The line is 0 if it is unknown.
+func InvalidYAML(data []byte, err error) (line, column int, message string) {
+	bad, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok {
+		return 0, 0, err.Error()
+	}
+	if line, column, why := textfile.Unprintable(data); why != "" && bad.Mark.Line == 0 {
+		return line, column, why
+	}
+
+	// For an unterminated part, its beginning is more helpful than the place where the parser
+	// noticed.
+	message = bad.Message
+	if bad.ContextMark.Line > 0 && bad.ContextMark.Line < bad.Mark.Line {
+		message += fmt.Sprintf(" (%s that begins at line %d)", strings.TrimPrefix(bad.ContextMsg, "while "), bad.ContextMark.Line)
+	}
+	if why := cmp.Or(textfile.Explain(data, bad.Mark.Line), textfile.Explain(data, bad.ContextMark.Line)); why != "" {
+		message += ": " + why
+	}
+	return bad.Mark.Line, bad.Mark.Column, message
+}
+
+// SyntaxError returns an error with line and column if a text is not YAML. It is for texts that
+// another parser has rejected, perhaps without naming the place.
+func SyntaxError(text []byte) error {
+	line, column, why := textfile.Unprintable(text)
+	if _, err := Documents(text, 1); err != nil && why == "" {
+		line, column, why = InvalidYAML(text, err)
+	}
+	if line == 0 {
+		return nil
+	}
+	return fmt.Errorf("line %d, column %d: invalid YAML: %s", line, column, why)
 }
 
 // Misprint finds the first key or value below n that probably means something else than its

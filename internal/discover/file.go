@@ -6,16 +6,18 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
 // targets reads the target file if it may have changed.
 func (s *Source) targets() Result {
-	info, err := os.Stat(s.cluster.TargetsFile)
+	name := s.cluster.TargetsFile
+	info, err := textfile.Promptly(name, func() (os.FileInfo, error) { return os.Stat(name) })
 	if err == nil && s.unchanged(info) {
 		return s.last
 	}
 	s.info, s.read = info, time.Now()
-	endpoints, err := config.ReadTargets(s.cluster.TargetsFile, s.cluster.TLS.Enabled)
+	endpoints, err := config.ReadTargets(name, s.cluster.TLS.Enabled)
 	s.last = Result{endpoints, err}
 	return s.last
 }

@@ -189,11 +189,7 @@ func certificatesOf(file, kind string) []cluster.Certificate {
 	if file == "" {
 		return nil
 	}
-	text, err := textfile.Read(file, textfile.MaxPEM)
-	if err != nil {
-		return nil
-	}
-	found, err := textfile.Certificates(text)
+	found, err := textfile.ReadCertificates(file)
 	if err != nil {
 		return nil
 	}

@@ -44,7 +44,10 @@ func (f *configFile) read() (*web.Config, error) {
 		TLSConfig:  web.TLSConfig{MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13},
 		HTTPConfig: web.HTTPConfig{HTTP2: true},
 	}
-	if err := cmp.Or(config.FindMisprint(text), yaml.UnmarshalStrict(text, c)); err != nil {
+	if err = yaml.UnmarshalStrict(text, c); err != nil {
+		err = cmp.Or(config.SyntaxError(text), err)
+	}
+	if err := cmp.Or(config.FindMisprint(text), err); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
 	}
 	if err := checkHeaders(c.HTTPConfig.Header); err != nil {
@@ -73,6 +76,7 @@ func checkConfig(c *web.Config) error {
 // tlsConfig returns TLS settings with what their files contain now. The toolkit would skip
 // authorities that it cannot read.
 func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
+	certFile, keyFile := cmp.Or(c.TLSCertPath, "cert"), cmp.Or(c.TLSKeyPath, "key")
 	for _, f := range []struct{ path, text *string }{
 		{&c.TLSCertPath, &c.TLSCert}, {&c.TLSKeyPath, (*string)(&c.TLSKey)}, {&c.ClientCAs, &c.ClientCAsText},
 	} {
@@ -85,7 +89,14 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 		}
 		*f.path, *f.text = "", string(text)
 	}
-	return web.ConfigToTLSConfig(&c)
+
+	settings, err := web.ConfigToTLSConfig(&c)
+	if err != nil && c.TLSCert != "" && c.TLSKey != "" {
+		if _, why := textfile.KeyPair([]byte(c.TLSCert), []byte(c.TLSKey)); why != nil {
+			return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, why)
+		}
+	}
+	return settings, err
 }
 
 // checkPurpose rejects a file that should protect the server but does not: an empty file,

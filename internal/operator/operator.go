@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +20,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
 // Options of Run.
@@ -111,7 +112,7 @@ func (o *operator) write(ctx context.Context) error {
 	if !o.clusters.complete() {
 		return errIncomplete
 	}
-	base, err := os.ReadFile(o.Config)
+	base, err := textfile.ReadRegular(o.Config, config.MaxFile)
 	if err != nil {
 		return err
 	}

@@ -27,6 +27,28 @@ func InvalidUTF8(text []byte) (line, column int) {
 	return 0, 0
 }
 
+// Unprintable finds the first character that parsers of YAML reject without naming its place: a
+// control character, or a byte that is not valid UTF-8. Line and column start at 1; the message is
+// "" if there is none.
+func Unprintable(text []byte) (line, column int, message string) {
+	if line, column = InvalidUTF8(text); line > 0 {
+		return line, column, "invalid UTF-8: save the file as UTF-8"
+	}
+
+	line = 1
+	for _, r := range string(text) {
+		column++
+		switch {
+		case r == '\n':
+			line, column = line+1, 0
+		case r == '\t', r == '\r', r == '\u0085':
+		case unicode.IsControl(r), r == '\ufffe', r == '\uffff':
+			return line, column, fmt.Sprintf("control characters are not allowed: delete %U", r)
+		}
+	}
+	return 0, 0, ""
+}
+
 // Quoted reports whether a value is in quotes that were meant for a shell: docker's
 // --env-file, among others, passes them on as a part of the value.
 func Quoted(value string) bool {

@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -61,12 +62,12 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 		}
 		x, err := x509.ParseCertificate(b.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("certificate %d cannot be read", len(certs)+1)
+			return nil, fmt.Errorf("certificate %d cannot be read: %w", len(certs)+1, err)
 		}
 		certs = append(certs, x)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("it contains no certificate" + otherForm(text))
+		return nil, errors.New("it contains no certificate" + cmp.Or(otherBlocks(blocks), otherForm(text)))
 	}
 	return certs, nil
 }
@@ -77,24 +78,70 @@ func otherForm(text []byte) string {
 	switch {
 	case bytes.HasPrefix(text, []byte("LS0tLS1")): // "-----"
 		return ": it is encoded in base64, as in a Secret of Kubernetes; decode it with base64 -d"
-	case len(text) > 1 && text[0] == '0' && text[1] >= 0x80: // a sequence in ASN.1
-		return ": it is binary; convert it with openssl x509 -inform der, or openssl pkcs12 -nodes for PKCS #12 (.pfx, .p12)"
+	case bytes.HasPrefix(text, []byte{0xfe, 0xed, 0xfe, 0xed}):
+		return ": it is a keystore of Java; export the certificates and the key as PEM"
+	}
+
+	// The binary forms are sequences in ASN.1, and differ in their first element.
+	const sequence, integer, identifier = "\x30", "\x02\x01", "\x06"
+	switch first := contentOf(string(text)); {
+	case strings.HasPrefix(first, integer+"\x03"):
+		return ": it is in PKCS #12 (.pfx, .p12); convert it with openssl pkcs12 -nodes -in OLD -out NEW"
+	case strings.HasPrefix(first, integer), strings.HasPrefix(contentOf(first), identifier):
+		return ": it is a key in DER; convert it with openssl pkey -inform der -in OLD -out NEW"
+	case strings.HasPrefix(first, identifier):
+		return ": it is in PKCS #7 (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
+	case strings.HasPrefix(first, sequence) && text[1] >= 0x80: // otherwise, it is a text that begins with zeros
+		return ": it is a certificate in DER; convert it with openssl x509 -inform der -in OLD -out NEW"
 	}
 	return ""
+}
+
+// contentOf returns what follows the header of a sequence in ASN.1; "" if der is no sequence. Package
+// asn1 would reject it if Text has changed a byte, or if its length is open, as in some PKCS #12.
+func contentOf(der string) string {
+	if len(der) < 2 || der[0] != 0x30 {
+		return ""
+	}
+	header := 2
+	if der[1] > 0x80 { // the number of bytes that hold the length
+		header += int(der[1] - 0x80)
+	}
+	return der[min(header, len(der)):]
 }
 
 // MaxPEM is the maximum size of a file with certificates or keys, in bytes.
 const MaxPEM = 1 << 20
 
-// ReadPool returns the certificates in a file as authorities, see Certificates.
-func ReadPool(name string) (*x509.CertPool, error) {
-	text, err := Read(name, MaxPEM)
+// readPEMFile reads a file that is read again for each handshake. It refuses pipes, except those
+// that the process has inherited, as from --cacert=<(...): they are empty the second time, but do
+// not wait for a new writer.
+func readPEMFile(name string) ([]byte, error) {
+	inherited := name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/")
+	if inherited {
+		return Read(name, MaxPEM)
+	}
+	return ReadRegular(name, MaxPEM)
+}
+
+// ReadCertificates returns the certificates in a file, see Certificates.
+func ReadCertificates(name string) ([]*x509.Certificate, error) {
+	text, err := readPEMFile(name)
 	if err != nil {
 		return nil, err
 	}
 	certs, err := Certificates(text)
 	if err != nil {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	return certs, nil
+}
+
+// ReadPool returns the certificates in a file as authorities, see Certificates.
+func ReadPool(name string) (*x509.CertPool, error) {
+	certs, err := ReadCertificates(name)
+	if err != nil {
+		return nil, err
 	}
 	pool := x509.NewCertPool()
 	for _, x := range certs {
@@ -106,7 +153,7 @@ func ReadPool(name string) (*x509.CertPool, error) {
 // ReadPEM returns the blocks of a PEM file, at least one, without the text around them.
 // Certificates must be readable, see Certificates.
 func ReadPEM(name string) ([]byte, error) {
-	text, err := Read(name, MaxPEM)
+	text, err := readPEMFile(name)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +171,7 @@ func blocksOf(text []byte) ([]byte, error) {
 	var plain bytes.Buffer
 	for i, b := range blocks {
 		if _, err := x509.ParseCertificate(b.Bytes); err != nil && strings.HasSuffix(b.Type, "CERTIFICATE") {
-			return nil, fmt.Errorf("the certificate in PEM block %d cannot be read", i+1)
+			return nil, fmt.Errorf("the certificate in PEM block %d cannot be read: %w", i+1, err)
 		}
 		if err := pem.Encode(&plain, b); err != nil {
 			return nil, err
@@ -143,17 +190,47 @@ func KeyPair(cert, key []byte) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	if key, err = blocksOf(key); err != nil {
-		return tls.Certificate{}, err
+		return tls.Certificate{}, fmt.Errorf("the key file: %w", err)
 	}
 	return pair(cert, key)
 }
 
+// pair is tls.X509KeyPair for the results of blocksOf, with errors that say what to do.
 func pair(cert, key []byte) (tls.Certificate, error) {
 	c, err := tls.X509KeyPair(cert, key)
-	if err != nil && bytes.Contains(key, []byte("ENCRYPTED")) {
-		return c, errors.New("the private key is encrypted: remove its passphrase with openssl pkey -in OLD -out NEW")
+	if err == nil {
+		return c, nil
 	}
-	return c, err
+
+	blocks, _ := PEM(key) // blocksOf has written them
+	_, noCert := Certificates(cert)
+	noKey := !bytes.Contains(key, []byte("PRIVATE KEY-----"))
+	switch {
+	case noCert != nil && noKey && bytes.Contains(cert, []byte("PRIVATE KEY-----")):
+		return c, errors.New("the certificate and the key are swapped")
+	case noCert != nil:
+		return c, fmt.Errorf("the certificate file: %w", noCert)
+	case noKey:
+		return c, errors.New("the key file: it contains no private key" + otherBlocks(blocks))
+	case bytes.Contains(key, []byte("ENCRYPTED")):
+		return c, errors.New("the private key is encrypted: remove its passphrase with openssl pkey -in OLD -out NEW")
+	case bytes.Contains(key, []byte("OPENSSH")):
+		return c, errors.New("the private key is in the format of OpenSSH: use the key with which the certificate was requested, in PKCS #8")
+	case strings.Contains(err.Error(), "does not match"):
+		return c, errors.New("the private key does not match the certificate: use the key with which it was requested, and put the certificate before those of its authorities")
+	}
+	return c, fmt.Errorf("the private key is damaged, or is not for RSA, Ed25519 or ECDSA on a named NIST curve (%w)", err)
+}
+
+// otherBlocks says what a file contains instead of what was expected; "" if it has no blocks.
+func otherBlocks(blocks []*pem.Block) string {
+	switch {
+	case len(blocks) == 0:
+		return ""
+	case blocks[0].Type == "PKCS7":
+		return ": it is in PKCS #7 (.p7b); convert it with openssl pkcs7 -print_certs -in OLD -out NEW"
+	}
+	return fmt.Sprintf(": it begins with a PEM block of type %.40q", blocks[0].Type)
 }
 
 // ReadKeyPair is KeyPair for files.

@@ -25,9 +25,10 @@ func Read(name string, most int64) ([]byte, error) {
 }
 
 // ReadRegular is Read for files that are read again later. It refuses pipes and
-// devices: a pipe is empty the second time, and could block us at any time.
+// devices: a pipe is empty the second time, and could block us at any time. It
+// gives up on a file system that does not respond, see Promptly.
 func ReadRegular(name string, most int64) ([]byte, error) {
-	return read(name, most, true)
+	return Promptly(name, func() ([]byte, error) { return read(name, most, true) })
 }
 
 // Secret returns the password or token in a file, without the line end that

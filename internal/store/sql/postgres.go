@@ -43,9 +43,10 @@ func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
 		}
 		text = strings.TrimSpace(text)
 	}
-	parsed, err := pgx.ParseConfig(text)
+	// It reads the certificates and the password file that the text or the environment names.
+	parsed, err := textfile.Promptly("a certificate or password file", func() (*pgx.ConnConfig, error) { return pgx.ParseConfig(text) })
 	if err != nil {
-		if c.DSNFile != "" {
+		if c.DSNFile != "" && !errors.Is(err, textfile.ErrBlocked) {
 			return nil, fmt.Errorf("%s: not a valid PostgreSQL connection string", c.DSNFile) // the original error could reveal a secret
 		}
 		return nil, fmt.Errorf("connection to PostgreSQL: %w", err)

@@ -1,0 +1,32 @@
+package logging
+
+import (
+	"log"
+	"log/slog"
+	"strings"
+)
+
+// Capture sends to logger what libraries write with the packages log and log/slog, such as
+// net/http about unexpected responses. Otherwise, it would go to standard error in a format of
+// its own. release ends this.
+func Capture(logger *slog.Logger) (release func()) {
+	before, writer, flags := slog.Default(), log.Writer(), log.Flags()
+	slog.SetDefault(logger)
+	log.SetOutput(libraries{logger}) // slog would use the text as the message, at level info
+	log.SetFlags(0)
+
+	return func() {
+		slog.SetDefault(before)
+		log.SetOutput(writer)
+		log.SetFlags(flags)
+	}
+}
+
+// libraries turns each write into a warning.
+type libraries struct{ to *slog.Logger }
+
+// Write implements io.Writer.
+func (l libraries) Write(p []byte) (int, error) {
+	l.to.Warn("message of a library", "detail", strings.TrimSpace(string(p)))
+	return len(p), nil
+}
