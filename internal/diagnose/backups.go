@@ -69,17 +69,26 @@ func backupNotes(notes []backup.Note) []BackupNote {
 	return all
 }
 
-// backupSteps returns how to end the hazards among the backups.
-func backupSteps(v *fleet.View) []Step {
+// backupSteps returns how to take the first backup, and how to end the hazards among the backups.
+func backupSteps(in Input) []Step {
+	v := &in.View
 	if v.Backups == nil {
 		return nil
 	}
 
 	var steps []Step
+	if v.Backups.OK && v.Backups.Count == 0 {
+		steps = append(steps, Step{"There is no backup. This says how to take one, and why an existing one may not be found:", []string{"etcd-monitor render runbook EtcdSnapshotNeverTaken"}})
+	}
 	for _, h := range v.Backups.Hazards {
-		step := Step{Text: "Move the records that endanger the backups, with the same configuration as here if they are in an object store."}
+		step := Step{Text: "Move the records that endanger the backups:"}
 		for _, file := range h.Backups {
-			step.Commands = append(step.Commands, "etcd-monitor ctl snapshot check "+config.ShellQuote(file))
+			check := "snapshot check " + config.ShellQuote(file)
+			command := "etcd-monitor ctl " + check
+			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
+				command = in.ctl(check)
+			}
+			step.Commands = append(step.Commands, command)
 		}
 		steps = append(steps, step)
 	}

@@ -16,6 +16,7 @@ func TestBackupsInReport(t *testing.T) {
 		"nothing is known about them":    {BackupsPending: true},
 		"They cannot be read: refused":   {Backups: &fleet.Backups{Failure: "refused"}},
 		"None was found":                 {Backups: &fleet.Backups{OK: true}},
+		"runbook EtcdSnapshotNeverTaken": {Backups: &fleet.Backups{OK: true}},
 		"a.db: it is empty":              {Backups: &fleet.Backups{OK: true, State: backup.State{LeftOut: many}}},
 		"2 more":                         {Backups: &fleet.Backups{OK: true, State: backup.State{Unread: many}}},
 		"warning   records endanger k3s": {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},

@@ -151,7 +151,7 @@ func New(in Input) Report {
 	}
 	r.uncompared()
 	r.Backups, r.BlindSpots = LocationOf(v), BlindSpotsOf(v)
-	r.Access, r.Environment, r.Next = access(in), environment(in.Config), append(next(in), backupSteps(v)...)
+	r.Access, r.Environment, r.Next = access(in), environment(in.Config), append(next(in), backupSteps(in)...)
 	return r
 }
 

@@ -119,16 +119,29 @@ func servingVoters(in Input) []cluster.ID {
 // etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
 // The user's endpoints would not do: they may lead to a learner, or to a member that is down.
 func (in Input) etcdctlAt(member cluster.ID, words string) string {
-	return "ETCDCTL_ENDPOINTS=" + config.ShellQuote(cluster.SafeEndpoint(in.View.Endpoints[member])) + " etcdctl " + words
+	variables := "ETCDCTL_ENDPOINTS=" + config.ShellQuote(cluster.SafeEndpoint(in.View.Endpoints[member]))
+
+	// The login for monitoring usually lacks the role root, which these commands need.
+	o := in.Config.Operations
+	if o.Enabled && o.CertFile != "" {
+		variables += " ETCDCTL_CERT=" + config.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + config.ShellQuote(o.KeyFile)
+	}
+	switch {
+	case o.Enabled && o.Username != "":
+		variables += " ETCDCTL_USER=" + config.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + config.ShellQuote(o.PasswordFile) + `)"`
+	case o.Enabled && in.Config.Auth.Username != "":
+		variables += " ETCDCTL_USER=" // It would override the name in the certificate.
+	}
+	return variables + " etcdctl " + words
 }
 
 // ctl returns a command line of ctl for the cluster. The words are already quoted.
 func (in Input) ctl(words string) string { return cmp.Or(in.Ctl, in.Config.Ctl()) + " " + words }
 
-// asRoot says that the login for monitoring may not be enough.
+// asRoot says that the login for monitoring may not be enough, if there is none for operations.
 func asRoot(in Input) []Step {
 	user := in.Config.Auth.Username
-	if user == "" || user == "root" {
+	if user == "" || user == "root" || in.Config.Operations.Enabled {
 		return nil
 	}
 	return []Step{{"The commands that free space need the role root. If " + user + " does not have it, put a user that does into ETCDCTL_USER and --user.", nil}}

@@ -96,6 +96,8 @@ func (d *systemd) systemctl(m *Machine, args string) error {
 	defer cancel()
 
 	switch args {
+	case "status etcd-backup.timer etcd-backup.service":
+		return errInactive
 	case "status etcd":
 		if !m.Running() {
 			return errInactive

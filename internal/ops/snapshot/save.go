@@ -11,6 +11,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -148,6 +149,11 @@ func (o Options) each(ctx context.Context, try func(source) (backup.Record, erro
 		}
 		errs = append(errs, fmt.Errorf("%s: %w", s.conn.URL, err))
 		if _, ours := errors.AsType[writeError](err); ours || ctx.Err() != nil {
+			break
+		}
+		// etcd's error differs between releases. All members have the same users.
+		if strings.Contains(err.Error(), "permission denied") && !errors.Is(err, os.ErrPermission) {
+			errs = append(errs, errors.New("a backup needs an etcd user with the role root: give one with --user, or under operations in the configuration of the cluster"))
 			break
 		}
 	}
