@@ -91,6 +91,7 @@ func TestCorruptPlans(t *testing.T) {
 		{"a running learner is replaced, 3.5", again("m3"), healthy(3, learner(3), release("3.5.35")), "remove_member m3, " + join},
 		{"a dead learner is in the way", again("m3"), healthy(4, down(3), learner(4), down(4)), "refused: |does not answer: remove it with `ctl member remove m4`"},
 		{"a working member keeps its address", again("m3"), healthy(3), "refused: |stop that member and replace it"},
+		{"but not if the quorum needs it", again("m2"), healthy(2), "refused: |which the quorum needs: choose another"},
 		{"the only member is removed", RemoveFromCluster{"m1"}, healthy(1), "refused: |`ctl member replace m1 NAME --peer-urls=URL`"},
 		{"a dead member has to go first", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: |`ctl member remove m3`"},
 		{"the quorum would need an unseen learner", Promote{"m2"}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},

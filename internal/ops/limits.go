@@ -122,6 +122,8 @@ func (f *Facts) inTheWay(m *cluster.Member) string {
 		why, help = "it is a learner, to which no endpoint leads", remove+", or if it runs, promote it with "+f.command("promote", reference(m))
 	case m.Learner:
 		why, help = "it is a learner", "promote it with "+f.command("promote", reference(m))+", or "+remove
+	case why == "" && len(f.well(m.ID)) < f.quorum():
+		return f.described(m) + ", which the quorum needs: choose another name and peer URL"
 	case why == "": // a voting member in service
 		return f.described(m) + ", which works: choose another name and peer URL, or stop that member and replace it"
 	case (m.Unreached || !m.Up.OK) && f.removable(m.ID) == nil: // The reason says how to reach it.
