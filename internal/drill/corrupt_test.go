@@ -287,8 +287,11 @@ var guardDrills = []Drill{{
 		s.Machine(4).Crash()
 		m3.Lose()
 
-		s.Shows(m1.Refused("etcd-monitor ctl --endpoints=$ETCDCTL_ENDPOINTS,"+s.Machine(4).ClientURL()+" member promote m4"), "member remove m4")
-		s.Shows(m1.Refused("etcd-monitor ctl member promote m4"), "unknown whether it runs")
+		promote := func(endpoints []string) string {
+			return m1.Refused("etcd-monitor ctl --endpoints=" + strings.Join(endpoints, ",") + " member promote m4")
+		}
+		s.Shows(promote(s.Cluster.Endpoints()[:3]), "unknown whether it runs")
+		s.Shows(promote(s.Cluster.Endpoints()), "member remove m4")
 		s.Shows(m1.Refused("etcd-monitor ctl member remove m2"), "member remove m3")
 		replace := "etcd-monitor ctl member replace m3 m3 --peer-urls=" + m3.PeerURL()
 		m1.Run(wayOn(s, m1.Refused(replace), "member remove m4"))
