@@ -82,7 +82,7 @@ func TestProductHasNoServer(t *testing.T) {
 	}
 	args := []string{"-deps"}
 	for _, p := range listModule(t) {
-		if name, _ := short(p.ImportPath); !strings.HasSuffix(name, "test") && !within(name, "tools") {
+		if name, _ := short(p.ImportPath); !strings.HasSuffix(name, "test") && name != "internal/drill" && !within(name, "tools") {
 			args = append(args, p.ImportPath)
 		}
 	}

@@ -130,8 +130,9 @@ func (sc scenario) exporter(t *testing.T) *Exporter {
 	if sc.storage != nil {
 		e.ShowStorage(func() store.Stats { return *sc.storage })
 		e.ShowRemedies(func() []Remedy {
-			return []Remedy{{Cluster: "prod", Policy: "fragmentation"}, {Cluster: "prod", Policy: "nospace", Held: true, Failed: true}}
+			return []Remedy{{Cluster: "prod", Policy: "fragmentation"}, {Cluster: "prod", Policy: "nospace", Held: true, Failed: true, Results: map[string]int{"failed": 1, "helped": 0}}}
 		})
+		e.ShowLocks(func() map[string]bool { return map[string]bool{"prod": false} })
 	}
 	return e
 }

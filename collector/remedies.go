@@ -4,23 +4,47 @@ var remedyProposed = gauge("etcd_monitor_remedy_proposed",
 	"Whether a remediation policy would act on the cluster now: 1 if nothing speaks against it, 0 if it is held back. Absent while the conditions of the policy do not hold.", "cluster", "policy")
 
 var remedyFailed = gauge("etcd_monitor_remedy_failed",
-	"Whether the last attempt of a remediation policy to repair the cluster has failed, and the problem still exists. Present as long as the policy proposes a remedy.", "cluster", "policy")
+	"Whether the last remedy of a policy has failed, whichever etcd-monitor carried it out: 1 for five minutes, and then until the problem is gone. Present for policies that may act or that propose a remedy.", "cluster", "policy")
 
-var remedyFamilies = []*family{remedyProposed, remedyFailed}
+var remediesTotal = counter("etcd_monitor_remedies_total",
+	"Remedies of this etcd-monitor that have ended, by result: helped or failed. Present for policies that may act.", "cluster", "policy", "result")
 
-// Remedy is what a remediation policy would do.
+var lockLeftBehind = gauge("etcd_monitor_operation_lock_left_behind",
+	"Whether another process has held the lock for operations for 15 minutes, and so has probably crashed. Present if remediation is on, and the lock can be read with the login for operations.", "cluster")
+
+var remedyFamilies = []*family{remedyProposed, remedyFailed, remediesTotal, lockLeftBehind}
+
+// Remedy is the state of a remediation policy on a cluster.
 type Remedy struct {
 	Cluster, Policy string
-	Held            bool // something speaks against it
+	Held            bool // something speaks against its proposal
 	Failed          bool // the last attempt
+	Idle            bool // it proposes nothing
+	// Results counts the remedies of this process by result.
+	Results map[string]int
 }
 
 // ShowRemedies adds the metrics of remediation. Call it at most once.
 func (e *Exporter) ShowRemedies(list func() []Remedy) {
-	e.self.MustRegister(&ownCollector{remedyFamilies, func(add addFunc) {
+	e.self.MustRegister(&ownCollector{[]*family{remedyProposed, remedyFailed, remediesTotal}, func(add addFunc) {
 		for _, r := range list() {
-			add(remedyProposed, bit(!r.Held), r.Cluster, r.Policy)
+			if !r.Idle {
+				add(remedyProposed, bit(!r.Held), r.Cluster, r.Policy)
+			}
 			add(remedyFailed, bit(r.Failed), r.Cluster, r.Policy)
+			for result, count := range r.Results {
+				add(remediesTotal, float64(count), r.Cluster, r.Policy, result)
+			}
+		}
+	}})
+}
+
+// ShowLocks adds the metric of the lock for operations. leftBehind has the clusters whose lock is
+// known. Call it at most once.
+func (e *Exporter) ShowLocks(leftBehind func() map[string]bool) {
+	e.self.MustRegister(&ownCollector{[]*family{lockLeftBehind}, func(add addFunc) {
+		for cluster, left := range leftBehind() {
+			add(lockLeftBehind, bit(left), cluster)
 		}
 	}})
 }

@@ -1747,9 +1747,22 @@ spec:
           annotations:
             summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
             description: >-
-              The last attempt of the policy {{ $labels.policy }} failed, and the problem of {{ $labels.cluster }} remains. The
-              page of the cluster shows why, and the command that completes the repair.
+              The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
+              shows why.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+        # The exporter has waited for 15 minutes already.
+        - alert: EtcdLockLeftBehind
+          expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
+          keep_firing_for: 3m
+          labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
+          annotations:
+            summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+            description: >-
+              No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
+              lock, and the command that releases it if that process has crashed.
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # A dead man's switch: it always fires. If it stops arriving, Prometheus,

@@ -1384,7 +1384,7 @@ components:
         from: {type: string, description: Address of the caller.}
         outcome: {type: string, enum: [done, refused, failed]}
         status: {type: integer, description: HTTP status of the response.}
-        reason: {type: string, description: Why the change was rejected or failed.}
+        reason: {type: string, description: 'Why the change was rejected or failed. For a remedy, also the figures before and after.'}
         request_id: {type: string}
     Error:
       description: The body of every response with status 400 or higher.
@@ -1960,18 +1960,60 @@ components:
       description: What the remediation policies would do to a cluster now.
       type: object
       additionalProperties: false
-      required: [cluster, remedies, count]
+      required: [cluster, remedies, count, failures]
       properties:
         cluster: {type: string}
         remedies:
           type: array
           items: {$ref: '#/components/schemas/Remedy'}
         count: {type: integer}
+        failures:
+          type: array
+          description: The last remedy of each policy if it has failed, as long as the alert EtcdRemedyFailed fires for it.
+          items: {$ref: '#/components/schemas/RemedyOutcome'}
+        record:
+          type: object
+          description: What the cluster keeps about operations. Absent if remediation is off, without a login for operations, and before it was first read.
+          additionalProperties: false
+          required: [remedies, locks, lock_left_behind, error]
+          properties:
+            remedies:
+              type: array
+              description: The last remedies of all instances, oldest first.
+              items: {$ref: '#/components/schemas/RemedyOutcome'}
+            locks:
+              type: array
+              description: The operations that hold the lock of the cluster.
+              items:
+                type: object
+                additionalProperties: false
+                required: [id, operation, by, host, since]
+                properties:
+                  id: {type: string}
+                  operation: {type: string}
+                  by: {type: string}
+                  host: {type: string}
+                  since: {type: string, format: date-time}
+            lock_left_behind: {type: boolean, description: Whether another process has held the lock for 15 minutes.}
+            error: {type: string, description: 'Why the last reading has failed; the other fields are then from an earlier one, or empty. Empty if it has succeeded.'}
+    RemedyOutcome:
+      description: A remedy that was begun.
+      type: object
+      additionalProperties: false
+      required: [policy, result, begun, ended, failure, by, host]
+      properties:
+        policy: {type: string}
+        result: {type: string, enum: [running, helped, failed]}
+        begun: {type: string, format: date-time}
+        ended: {type: string, nullable: true, format: date-time, description: Null if no end is recorded.}
+        failure: {type: string, description: Why it has failed; otherwise empty.}
+        by: {type: string, description: 'The policy, or the user who approved it. Empty if that is not recorded.'}
+        host: {type: string, description: The host of the etcd-monitor that carried it out. Empty if that is not recorded.}
     Remedy:
       description: What a policy would do.
       type: object
       additionalProperties: false
-      required: [policy, trigger, action, mode, since, figures, plan, command, held_back_by, last_failure]
+      required: [policy, trigger, action, mode, since, figures, plan, command, held_back_by, held_until, unchecked, last_failure]
       properties:
         policy: {type: string, description: Name of the policy.}
         trigger: {type: string}
@@ -1995,6 +2037,11 @@ components:
         held_back_by:
           type: array
           description: Why this should not be done now. Empty if nothing speaks against it.
+          items: {type: string}
+        held_until: {type: string, nullable: true, format: date-time, description: 'When the last of these reasons ends. Null if there is none, and if time alone does not end all of them.'}
+        unchecked:
+          type: array
+          description: The guards that could not be checked, and why.
           items: {type: string}
         last_failure: {type: string, description: Why the last attempt failed; empty if there was none.}
     Alert:
@@ -2105,7 +2152,7 @@ components:
       type: string
       enum: [cluster_connected, cluster_unreachable, cluster_reachable, quorum_lost, quorum_restored, cluster_replaced, leader_changed, split_brain_detected, split_brain_cleared, partition_detected, partition_healed, member_added,
         member_removed, member_promoted, member_started, member_down, member_up, member_stalled, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
-        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, revision_went_back, member_data_differs]
+        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, lock_left_behind, revision_went_back, member_data_differs]
     Event:
       description: An event.
       type: object

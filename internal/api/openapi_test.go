@@ -129,7 +129,7 @@ func conforms(path *openapi3.PathItem, method string, answer *tee) error {
 // meaning has the fields in which null has a meaning, such as never or no end.
 var meaning = []string{
 	"last_leader_change", "last_change", "ends_at", "first_seen", "last_check", "ended", "progress", "report", "total_operations", "seconds_left", "result",
-	"proven_at", "not_confirmed_since",
+	"proven_at", "not_confirmed_since", "held_until",
 }
 
 // explained returns an error if a field is null without a reason.

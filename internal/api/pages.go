@@ -19,7 +19,7 @@ func (a *api) pages() (table []route) {
 		table = append(table, route{pattern: pattern, needs: needs, handler: h, page: true})
 	}
 	o := page.Options{
-		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager, Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Proposals,
+		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager, Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report,
 		MayChange: func(r *http.Request, cluster string) bool { return a.mayChangeCluster(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).all },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,

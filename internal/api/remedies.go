@@ -10,25 +10,74 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/remedy"
 )
 
-// Remedies has the proposals of the remediation policies. *remedy.Watcher implements it.
+// Remedies has the state of the remediation policies. *remedy.Watcher implements it.
 type Remedies interface {
-	Proposals(cluster string) []remedy.Proposal
+	Report(cluster string) remedy.Report
 	// Approve carries out what a policy proposes.
 	Approve(ctx context.Context, cluster, policy, by string) (ops.Job, error)
 }
 
 // remedyLine is what a remediation policy would do now.
 type remedyLine struct {
-	Policy  string       `json:"policy"`
-	Trigger string       `json:"trigger"`
-	Action  string       `json:"action"`
-	Mode    string       `json:"mode"`
-	Since   time.Time    `json:"since"`
-	Figures []figureLine `json:"figures"`
-	Plan    ops.Plan     `json:"plan"`
-	Command string       `json:"command"`
-	Held    []string     `json:"held_back_by"`
-	Failure string       `json:"last_failure"`
+	Policy    string       `json:"policy"`
+	Trigger   string       `json:"trigger"`
+	Action    string       `json:"action"`
+	Mode      string       `json:"mode"`
+	Since     time.Time    `json:"since"`
+	Figures   []figureLine `json:"figures"`
+	Plan      ops.Plan     `json:"plan"`
+	Command   string       `json:"command"`
+	Held      []string     `json:"held_back_by"`
+	Until     *time.Time   `json:"held_until"`
+	Unchecked []string     `json:"unchecked"`
+	Failure   string       `json:"last_failure"`
+}
+
+// outcomeLine is a remedy that any etcd-monitor has begun.
+type outcomeLine struct {
+	Policy  string     `json:"policy"`
+	Result  string     `json:"result"`
+	Begun   time.Time  `json:"begun"`
+	Ended   *time.Time `json:"ended"`
+	Failure string     `json:"failure"`
+	By      string     `json:"by"`
+	Host    string     `json:"host"`
+}
+
+// recordLine is what the cluster keeps about operations.
+type recordLine struct {
+	Remedies   []outcomeLine `json:"remedies"`
+	Locks      []ops.Holder  `json:"locks"`
+	LeftBehind bool          `json:"lock_left_behind"`
+	Error      string        `json:"error"`
+}
+
+func outcomeLines(list []remedy.Outcome) []outcomeLine {
+	lines := []outcomeLine{}
+	for _, o := range list {
+		lines = append(lines, outcomeLine{Policy: o.Policy, Result: o.Result, Begun: o.Begun.UTC(), Ended: unlessZero(o.Ended), Failure: o.Failure, By: o.By, Host: o.Host})
+	}
+	return lines
+}
+
+// recordOf returns nil if no reading of the record has ended.
+func recordOf(r *remedy.Report) *recordLine {
+	if !r.Record.Read && r.Record.Err == nil {
+		return nil
+	}
+
+	line := &recordLine{Remedies: outcomeLines(r.Outcomes), Locks: append([]ops.Holder{}, r.Record.Holders...), LeftBehind: len(r.LeftBehind) > 0}
+	if r.Record.Err != nil {
+		line.Error = r.Record.Err.Error()
+	}
+	return line
+}
+
+func unlessZero(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return new(t.UTC())
 }
 
 // figureLine is a value that a condition compares.
@@ -42,10 +91,12 @@ type figureLine struct {
 // remedies lists what the remediation policies would do to a cluster now.
 func (a *api) remedies(_ *question, view *fleet.View) (any, error) {
 	lines := []remedyLine{}
-	for _, p := range a.Remedies.Proposals(view.Verdict.Cluster) {
+	report := a.Remedies.Report(view.Verdict.Cluster)
+	for _, p := range report.Proposals {
 		line := remedyLine{
 			Policy: p.Policy.Name, Trigger: p.Policy.Trigger, Action: p.Policy.Action, Mode: p.Policy.Mode,
 			Since: p.Since.UTC(), Figures: []figureLine{}, Plan: p.Plan, Command: p.Command, Held: orNone(p.Held), Failure: p.Failure,
+			Until: unlessZero(p.Until), Unchecked: orNone(p.Unchecked),
 		}
 		for _, f := range p.Figures {
 			if value, ok := f.Value.Get(); ok { // A policy proposes nothing while one is unknown.
@@ -55,10 +106,12 @@ func (a *api) remedies(_ *question, view *fleet.View) (any, error) {
 		lines = append(lines, line)
 	}
 	return struct {
-		Cluster  string       `json:"cluster"`
-		Remedies []remedyLine `json:"remedies"`
-		Count    int          `json:"count"`
-	}{view.Verdict.Cluster, lines, len(lines)}, nil
+		Cluster  string        `json:"cluster"`
+		Remedies []remedyLine  `json:"remedies"`
+		Count    int           `json:"count"`
+		Failures []outcomeLine `json:"failures"`
+		Record   *recordLine   `json:"record,omitempty"`
+	}{view.Verdict.Cluster, lines, len(lines), outcomeLines(report.Failures), recordOf(&report)}, nil
 }
 
 // approveRemedy carries out what a policy proposes, if the policy may act at all.

@@ -17,7 +17,7 @@ import (
 // noPolicies never proposes anything.
 type noPolicies struct{}
 
-func (noPolicies) Proposals(string) []remedy.Proposal { return nil }
+func (noPolicies) Report(string) remedy.Report { return remedy.Report{} }
 
 func (noPolicies) Approve(context.Context, string, string, string) (ops.Job, error) {
 	return ops.Job{}, remedy.ErrNotProposed
@@ -26,17 +26,21 @@ func (noPolicies) Approve(context.Context, string, string, string) (ops.Job, err
 // proposing has one proposal for the cluster lab, which can be approved.
 type proposing struct{ approved string }
 
-func (p *proposing) Proposals(name string) []remedy.Proposal {
+func (p *proposing) Report(name string) remedy.Report {
 	if name != "lab" {
-		return nil
+		return remedy.Report{}
 	}
 	policy := config.Bundled()[1]
 	policy.Mode = config.Approve
-	return []remedy.Proposal{{
-		Cluster: name, Policy: policy, Since: time.Unix(1, 0), Command: "etcd-monitor ctl defrag", Failure: "no root",
+	failed := []remedy.Outcome{{Attempt: ops.Attempt{Policy: policy.Name, Begun: time.Unix(2, 0), Ended: time.Unix(3, 0), Failure: "no root", Host: "other-host"}, Result: remedy.Failed}}
+	locks := []ops.Holder{{ID: "1", Operation: "compact", By: "ann", Host: "gone", Since: time.Unix(4, 0)}}
+	record := remedy.Record{Record: ops.Record{Holders: locks}, Read: true}
+	return remedy.Report{Cluster: name, Failures: failed, Outcomes: failed, LeftBehind: locks, Unlock: "etcd-monitor ctl unlock", Record: record, Proposals: []remedy.Proposal{{
+		Unchecked: []string{"whether the members have the same data"},
+		Cluster:   name, Policy: policy, Since: time.Unix(1, 0), Command: "etcd-monitor ctl defrag", Failure: "no root",
 		Figures: []remedy.Figure{{Comparison: config.Comparison{Figure: "reclaimable", Limit: 0.3}, Value: cluster.Known(0.4), Member: "m1"}},
 		Plan:    ops.Plan{Operation: "defragment", Cluster: name, Steps: []ops.Step{}, LeftOut: []ops.LeftOut{}, Refusals: []string{}, Advice: []string{}},
-	}}
+	}}}
 }
 
 func (p *proposing) Approve(_ context.Context, name, policy, by string) (ops.Job, error) {
@@ -45,7 +49,7 @@ func (p *proposing) Approve(_ context.Context, name, policy, by string) (ops.Job
 	}
 	p.approved = name + " " + policy + " " + by
 	job := ops.Job{ID: "1", Cluster: name, State: ops.Running}
-	job.Plan = p.Proposals(name)[0].Plan
+	job.Plan = p.Report(name).Proposals[0].Plan
 	return job, nil
 }
 
@@ -63,6 +67,9 @@ func TestRemedies(t *testing.T) {
 	}{
 		{"lab-viewer", http.MethodGet, path, 200, "etcd-monitor ctl defrag"},
 		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "The last attempt failed: no root"},
+		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "on other-host, has failed: no root"},
+		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "<code>etcd-monitor ctl unlock</code>"},
+		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "Not checked: whether the members have the same data"},
 		{"lab-operator", http.MethodGet, "/clusters/lab", 200, `data-approve="fragmentation?cluster=lab"`},
 		{"lab-viewer", http.MethodPost, path + "/fragmentation", 403, "requires the role operator"},
 		{"lab-operator", http.MethodPost, path + "/nospace", 409, "nothing proposed"},

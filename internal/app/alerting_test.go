@@ -232,7 +232,7 @@ func (a *alerting) nothingElse(when string, let []string, expected ...string) {
 // noRemedy checks that no policy proposes anything, not even with reasons against it.
 func (a *alerting) noRemedy(cluster string) {
 	a.t.Helper()
-	for _, p := range a.app.remedies.Proposals(cluster) {
+	for _, p := range a.app.remedies.Report(cluster).Proposals {
 		a.t.Errorf("the policy %s proposes %s", p.Policy.Name, p.Command)
 	}
 }

@@ -143,7 +143,8 @@ func assemble(o Options, kept storage) (*App, error) {
 	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)
 	a.operations = ops.NewJobs(o.Logger)
 	a.remedies = remedy.New(remedy.Options{Logger: o.Logger, Views: a.fleet.Latest, Events: events, View: a.fleet.View, Clusters: a.fleet.Configs, Jobs: a.operations})
-	exporter.ShowRemedies(a.proposed)
+	exporter.ShowRemedies(a.policyMetrics)
+	exporter.ShowLocks(a.lockMetrics)
 	alerts := alert.Options{Logger: o.Logger, Console: o.Alerts.Log, Keep: o.Alerts.Keep, May: api.MayNotify, Counts: exporter.Notifications(), Events: events}
 	if kept.history != nil {
 		alerts.Storage = kept.history
@@ -231,15 +232,6 @@ func (a *App) apply(s Settings) error {
 	s.Remedies.File = a.opts.Path
 	a.remedies.Follow(s.Remedies)
 	return nil
-}
-
-// proposed returns what the remediation policies would do, for the metrics.
-func (a *App) proposed() []collector.Remedy {
-	var list []collector.Remedy
-	for _, p := range a.remedies.All() {
-		list = append(list, collector.Remedy{Cluster: p.Cluster, Policy: p.Policy.Name, Held: len(p.Held) > 0, Failed: p.Failure != ""})
-	}
-	return list
 }
 
 // defaultCluster returns the cluster for requests that name none.

@@ -12,6 +12,9 @@ type Track struct {
 	// LeaderSince is when the current leadership was first seen. It is unknown until the
 	// first change: the leadership that we found at startup may be much older.
 	LeaderSince Opt[time.Time]
+	// FirstLeader is when the leadership that we found at startup was first seen. It may have
+	// begun just before.
+	FirstLeader Opt[time.Time]
 
 	leader Claim
 	id     ID // of the cluster that list belongs to
@@ -59,6 +62,9 @@ func (t Track) Next(v Verdict) (Track, []Change) {
 				t.LeaderChanges++
 				changes = append(changes, Change{At: v.Start, Kind: LeaderChanged, From: t.leader, To: c})
 			}
+		}
+		if t.leader.Leader == 0 {
+			t.FirstLeader = Known(v.Start)
 		}
 		t.leader = c
 	}

@@ -83,6 +83,16 @@ func (h Hours) Contains(t time.Time) bool {
 	return at >= h.from || at < h.to
 }
 
+// Next returns when the hours next begin after t, in the time zone of t.
+func (h Hours) Next(t time.Time) time.Time {
+	year, month, day := t.Date()
+	begin := time.Date(year, month, day, 0, int(h.from.Minutes()), 0, 0, t.Location())
+	if begin.After(t) {
+		return begin
+	}
+	return time.Date(year, month, day+1, 0, int(h.from.Minutes()), 0, 0, t.Location())
+}
+
 // String formats the hours as ParseHours reads them.
 func (h Hours) String() string {
 	if h == (Hours{}) {

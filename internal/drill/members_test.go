@@ -3,6 +3,7 @@ package drill
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/etcdtest"
@@ -169,6 +170,23 @@ var memberDrills = []Drill{{
 		m1.Run(Printed(report)...)
 		s.Shows(m1.Run("etcdctl member list | wc -l"), "1")
 		s.Recovered(1)
+	},
+}, {
+	Name:    "a killed operation has left its lock",
+	Follows: []string{"EtcdLockLeftBehind#diagnosis", "EtcdLockLeftBehind#mitigation"},
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run(`etcdctl put /etcd-monitor/operation '{"id":"1","operation":"defragment","by":"ann","host":"gone","since":"2026-01-02T12:00:00Z"}'`)
+		config := s.WriteFile("monitor.yml", "etcd: {name: east, endpoints: [\"https://10.0.0.1:2379\"], operations: {enabled: true}}\nremediation: {enabled: true}\n")
+		s.Serve("--config.file="+config).Await("the lock is reported", "/metrics", regexp.MustCompile(`lock_left_behind\{.* 1\n`).MatchString)
+		s.Set("NAME", "east")
+		m1.Inspect("EtcdLockLeftBehind#diagnosis", "defragment (ann on gone")
+
+		const operation = "etcd-monitor ctl defrag m2 --min-gain=0"
+		m1.Refused(operation)
+		m1.Follow("EtcdLockLeftBehind#mitigation")
+		m1.Run(operation)
+		s.Recovered(3)
 	},
 }, {
 	Name:    "an unknown member was added",

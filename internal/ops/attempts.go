@@ -4,12 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
@@ -18,6 +21,74 @@ const (
 	attemptsKey  = "/etcd-monitor/remedies"
 	attemptsRole = "etcd-monitor-remedies "
 )
+
+// Attempt is a remedy that was begun, as it is kept in the cluster.
+type Attempt struct {
+	Policy string    `json:"policy"`
+	Begun  time.Time `json:"begun"`
+	Helped bool      `json:"helped"` // false also while it runs, and if the process was killed
+
+	// Release 0.1.0 has not recorded the other fields.
+	Ended   time.Time `json:"ended,omitzero"`
+	Failure string    `json:"failure,omitempty"`
+	By      string    `json:"by,omitempty"`
+	Host    string    `json:"host,omitempty"`
+}
+
+// Open reports whether no result of the attempt is recorded.
+func (a Attempt) Open() bool { return !a.Helped && a.Ended.IsZero() }
+
+// Record is what a cluster keeps about operations.
+type Record struct {
+	Attempts []Attempt // the last remedies, oldest first
+	Holders  []Holder  // of the lock; none if it is free
+}
+
+// MaxFailures is the number of failures in a row after which a policy stops. The record keeps as
+// many attempts of each policy, however old they are.
+const MaxFailures = 3
+
+// WithAttempt returns the record of remedies with one more, and without those that no limit needs
+// any longer.
+func WithAttempt(past []Attempt, next Attempt) []Attempt {
+	kept := []Attempt{next}
+	count := map[string]int{next.Policy: 1}
+	for _, a := range slices.Backward(past) {
+		count[a.Policy]++
+		if count[a.Policy] <= MaxFailures || next.Begun.Sub(a.Begun) < 25*time.Hour { // a day, and an hour for other clocks
+			kept = append(kept, a)
+		}
+	}
+
+	slices.Reverse(kept)
+	return kept
+}
+
+// Record reads the record of a cluster, with the login for operations.
+func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, err error) {
+	c, err := j.open(settings, "")
+	if err != nil {
+		return Record{}, err
+	}
+	defer c.Close()
+
+	c.last = Facts{Verdict: c.observer.Observe(ctx).Verdict} // Nobody else has this Cluster.
+	if r.Attempts, err = c.attempts(ctx); err != nil {
+		if errors.Is(err, rpctypes.ErrPermissionDenied) {
+			err = errNeedsRoot
+		}
+		return Record{}, err
+	}
+	if r.Holders, err = c.Holders(ctx); err != nil {
+		return Record{}, err
+	}
+
+	// A remedy that has ended between the two reads would look as if it had been killed.
+	if n := len(r.Attempts); n > 0 && r.Attempts[n-1].Open() && len(r.Holders) == 0 {
+		r.Attempts, err = c.attempts(ctx)
+	}
+	return r, err
+}
 
 var errNotOurs = errors.New("the record of the last remedies cannot be read; to delete it, use `etcd-monitor remedies reset`")
 
@@ -52,11 +123,16 @@ func newest(texts []string) (list []Attempt, err error) {
 		if json.Unmarshal([]byte(text), &one) != nil || len(one) == 0 {
 			return nil, errNotOurs
 		}
-		if len(list) == 0 || one[len(one)-1].Begun.After(list[len(list)-1].Begun) {
+		if len(list) == 0 || later(one[len(one)-1], list[len(list)-1]) {
 			list = one
 		}
 	}
 	return list, nil
+}
+
+// later reports whether a was recorded after b. Each attempt is recorded twice.
+func later(a, b Attempt) bool {
+	return a.Begun.After(b.Begun) || a.Begun.Equal(b.Begun) && b.Open()
 }
 
 // remember implements hands.

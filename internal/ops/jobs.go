@@ -185,6 +185,13 @@ func (j *Jobs) List() []Job {
 	return list
 }
 
+// Busy reports whether a job is running on that cluster.
+func (j *Jobs) Busy(cluster string) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.jobs, func(job *Job) bool { return job.Cluster == cluster && job.State == Running })
+}
+
 // Cancel ends a job after its current step. It returns false if the job is not
 // running.
 func (j *Jobs) Cancel(id string) bool {

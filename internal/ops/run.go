@@ -139,18 +139,10 @@ func (r *runner) locked(ctx context.Context, o Operation, p Plan) (err error) {
 	if now := o.Plan(f); len(now.Refusals) > 0 {
 		return Refused{now}
 	}
-	remedy, isRemedy := o.(Remedy)
-	if !isRemedy {
-		return r.steps(ctx, p)
+	if remedy, ok := o.(Remedy); ok {
+		return remedy.carryOut(ctx, r.hands, func() error { return r.steps(ctx, p) })
 	}
-	past, err := remedy.begin(ctx, r.hands)
-	if err == nil {
-		err = r.steps(ctx, p)
-	}
-	if err == nil {
-		err = remedy.end(ctx, r.hands, past)
-	}
-	return err
+	return r.steps(ctx, p)
 }
 
 // steps does the steps of a plan in their order.

@@ -5,25 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
-// place is a policy on a cluster.
-type place struct{ cluster, policy string }
+// run is a remedy of this process, from the decision to its end.
+type run struct {
+	on       *watched
+	proposal Proposal
+	by       string
+	claimed  time.Time
+	job      string // its ID, as soon as it has started; the Watcher's lock guards it
 
-// attempt is the last remedy of a policy on a cluster that this process has tried.
-type attempt struct {
-	next    time.Time // not again before
-	running bool
-	job     string // its ID, as soon as there is a plan
-	failure string // "" if it helped, or if it was not necessary
+	// The job's goroutine owns the fields below.
+	wanted        bool               // it was decided again under the lock
+	before, after map[string]float64 // see measure
 }
 
 // Errors of Approve.
@@ -33,210 +36,226 @@ var (
 	errBusy        = errors.New("a remedy for this cluster is running")
 )
 
-// needless is the error if a remedy is not necessary or not possible now. Nothing was changed.
-type needless struct{ error }
+// unwantedError means that a remedy is not necessary or not allowed now. Nothing was changed.
+type unwantedError struct{ error }
 
-// Approve carries out what a policy proposes, on behalf of a user.
-func (w *Watcher) Approve(ctx context.Context, cluster, policy, by string) (ops.Job, error) {
-	for _, p := range w.Proposals(cluster) {
-		switch {
-		case p.Policy.Name != policy:
-			continue
-		case !p.Policy.Acts():
-			return ops.Job{}, ErrOnlyPlans
-		case len(p.Held) > 0:
-			return ops.Job{}, errors.New("not now: " + strings.Join(p.Held, "; "))
-		}
-		return w.begin(ctx, &p, by)
+// retryPause is the pause after an attempt that could not begin. Without it, a lasting cause would
+// make us take the lock in every round.
+const retryPause = time.Minute
+
+// Approve carries out what a policy proposes, on behalf of a user. It decides from a new
+// observation first, so that no job is started that cannot run.
+func (w *Watcher) Approve(ctx context.Context, name, policy, by string) (ops.Job, error) {
+	proposals := w.Report(name).Proposals
+	i := slices.IndexFunc(proposals, func(p Proposal) bool { return p.Policy.Name == policy })
+	if i < 0 {
+		return ops.Job{}, ErrNotProposed
 	}
-	return ops.Job{}, ErrNotProposed
+	p := proposals[i]
+	if !p.Policy.Acts() {
+		return ops.Job{}, ErrOnlyPlans
+	}
+
+	logins := w.logins()
+	i = slices.IndexFunc(logins, func(c config.Cluster) bool { return c.Name == name })
+	w.mu.Lock()
+	c := w.clusters[name]
+	w.mu.Unlock()
+	if i < 0 || c == nil {
+		return ops.Job{}, ops.ErrNoOperations
+	}
+
+	if _, err := w.confirm(ctx, &p, w.read(ctx, logins[i], c)); err != nil {
+		return ops.Job{}, fmt.Errorf("not now: %w", err)
+	}
+
+	w.mu.Lock()
+	if c.running != nil {
+		w.mu.Unlock()
+		return ops.Job{}, errBusy
+	}
+	r := c.claim(&p, by)
+	w.mu.Unlock()
+	return w.start(context.WithoutCancel(ctx), logins[i], r)
 }
 
-// begin plans the remedy with the login for operations, and starts it.
-func (w *Watcher) begin(ctx context.Context, p *Proposal, by string) (ops.Job, error) {
-	at := place{p.Cluster, p.Policy.Name}
-	w.mu.Lock()
-	for other, a := range w.attempts {
-		if other.cluster == p.Cluster && a.running {
-			w.mu.Unlock()
-			return ops.Job{}, errBusy
-		}
-	}
-	w.attempts[at] = attempt{running: true, failure: w.attempts[at].failure}
-	pause := w.settings.Cooldown
-	w.mu.Unlock()
-	var after []Figure
+// claim makes a proposal the remedy that is running on the cluster. The caller holds the lock of
+// the Watcher.
+func (c *watched) claim(p *Proposal, by string) *run {
+	c.running = &run{on: c, proposal: *p, by: by, claimed: time.Now()}
+	return c.running
+}
+
+// start plans the remedy with the login for operations, and starts its job.
+func (w *Watcher) start(ctx context.Context, login config.Cluster, r *run) (ops.Job, error) {
 	o := ops.Remedy{
-		Operation: p.operation, Policy: p.Policy.Name, Pause: pause, PerDay: p.Policy.PerDay,
-		Wanted: func(ctx context.Context) error { return w.wanted(ctx, p) },
+		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.by,
+		Wanted: func(ctx context.Context, past []ops.Attempt) error {
+			view, err := w.confirm(ctx, &r.proposal, Record{Record: ops.Record{Attempts: past}, Read: true})
+			r.wanted, r.before = err == nil, measure(&view)
+			return err
+		},
 		Helped: func(ctx context.Context) (err error) {
-			after, err = w.helped(ctx, p)
+			r.after, err = w.helped(ctx, &r.proposal)
 			return err
 		},
 	}
-	job, err := w.start(ctx, p, by, o, func(err error) { w.ended(p, by, after, err) })
+
+	job, err := w.Jobs.Plan(ctx, login, r.by, o)
+	if err == nil {
+		job, err = w.Jobs.StartThen(login, job.ID, r.by, func(err error) { w.ended(ctx, login, r, err) })
+	}
 	if err != nil {
-		w.ended(p, by, nil, err)
+		w.ended(ctx, login, r, err)
 		return job, err
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if a := w.attempts[at]; a.running {
-		a.job = job.ID
-		w.attempts[at] = a
-	}
+	r.job = job.ID
 	return job, nil
 }
 
-func (w *Watcher) start(ctx context.Context, p *Proposal, by string, o ops.Operation, then func(error)) (ops.Job, error) {
-	for _, c := range w.Clusters() {
-		if c.Name != p.Cluster {
-			continue
-		}
-		job, err := w.Jobs.Plan(ctx, c, by, o)
-		if err != nil {
-			return job, err
-		}
-		return w.Jobs.StartThen(c, job.ID, by, then)
-	}
-	return ops.Job{}, fleet.ErrUnknownCluster
-}
-
-// wanted decides again, under the lock: the cluster, the settings and the time may have changed.
-func (w *Watcher) wanted(ctx context.Context, p *Proposal) error {
+// confirm decides about a proposal again, with the settings of now and from a new View, which it
+// returns.
+func (w *Watcher) confirm(ctx context.Context, p *Proposal, record Record) (fleet.View, error) {
 	view, err := fleet.AwaitView(ctx, w.View, p.Cluster)
 	if err != nil {
-		return err
+		return view, err
 	}
+
 	w.mu.Lock()
 	s := w.settings
 	w.mu.Unlock()
-	if !s.mayAct(place{p.Cluster, p.Policy.Name}, view.Labels) {
-		return needless{errors.New("the policy was switched off")}
+	policy, ok := s.acting(p.Cluster, view.Labels, p.Policy.Name)
+	if !ok || policy.Action != p.Policy.Action {
+		return view, unwantedError{errors.New("the policy was switched off or changed")}
 	}
-	now, there := Decide(Case{View: view, Policy: p.Policy, Since: p.Since, Now: time.Now(), Settings: s})
+
+	again, there := Decide(Case{View: view, Policy: policy, Since: p.Since, Now: time.Now(), Record: record, Settings: s})
 	switch {
 	case !there:
-		return needless{errors.New("the problem is over")}
-	case len(now.Held) > 0:
-		return needless{errors.New(strings.Join(now.Held, "; "))}
+		return view, unwantedError{errors.New("the problem is over")}
+	case len(again.Held) > 0:
+		return view, unwantedError{errors.New(strings.Join(again.Held, "; "))}
 	}
-	return nil
+	return view, nil
 }
 
-// mayAct reports whether the policy may still change the cluster.
-func (s *Settings) mayAct(at place, labels map[string]string) bool {
-	for _, now := range s.For(at.cluster, labels) {
-		if now.Name == at.policy {
-			return now.Acts()
+// acting returns the policy of that name, if it may change the cluster.
+func (s *Settings) acting(cluster string, labels map[string]string, name string) (config.Policy, bool) {
+	for _, p := range s.For(cluster, labels) {
+		if p.Name == name {
+			return p, p.Acts()
 		}
 	}
-	return false
+	return config.Policy{}, false
 }
 
 // helped returns the figures afterwards, and an error if the problem is still there.
-func (w *Watcher) helped(ctx context.Context, p *Proposal) ([]Figure, error) {
+func (w *Watcher) helped(ctx context.Context, p *Proposal) (map[string]float64, error) {
 	view, err := fleet.AwaitView(context.WithoutCancel(ctx), w.View, p.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	return resolved(&view, p.Policy)
+	return measure(&view), resolved(&view, p.Policy)
 }
 
-// resolved returns the figures of a policy, and an error unless its problem is known to be gone.
-func resolved(view *fleet.View, p config.Policy) ([]Figure, error) {
+// resolved returns an error unless the problem of a policy is known to be gone.
+func resolved(view *fleet.View, p config.Policy) error {
 	after, there := evaluate(view, p)
 	switch {
 	case cluster.IsTrue(there) || cluster.IsFalse(view.Verdict.HasQuorum):
-		return after, fmt.Errorf("the problem remains after all steps: %s", view.Health.Summary())
+		return fmt.Errorf("the problem remains after all steps: %s", view.Health.Summary())
 	case !view.Verdict.HasQuorum.OK:
-		return after, fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
+		return fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
 	case !there.OK:
-		return after, fmt.Errorf("it is unknown whether the steps helped: %v", after)
+		return fmt.Errorf("it is unknown whether the steps helped: %v", after)
 	}
-	return after, nil
+	return nil
 }
 
-// abandoned is the age from which a lock is reported as possibly left behind.
-const abandoned = 15 * time.Minute
-
-// idle reports whether nothing was changed for a good reason: another process takes care of
-// the cluster, or it is not the time.
-func idle(err error) bool {
-	if locked, ok := errors.AsType[ops.Locked](err); ok {
-		return time.Since(locked.Holder.Since) < abandoned
-	}
-	if exhausted, ok := errors.AsType[ops.Exhausted](err); ok {
-		return !exhausted.Stopped
-	}
-	_, refused := errors.AsType[ops.Refused](err)
-	_, over := errors.AsType[needless](err)
-	return refused || over
-}
-
-// ended records how the remedy ended, and reports it if anything was tried.
-func (w *Watcher) ended(p *Proposal, by string, after []Figure, err error) {
-	_, locked := errors.AsType[ops.Locked](err)
-	_, exhausted := errors.AsType[ops.Exhausted](err)
-	at, now := place{p.Cluster, p.Policy.Name}, time.Now()
-	w.mu.Lock()
-	before := w.attempts[at].failure
-	a := attempt{next: now.Add(w.settings.Cooldown)}
-	switch {
-	case err == nil:
-	case idle(err):
-		a.failure = before
-		if locked { // two processes that take the lock at the same moment both withdraw
-			a.next = now.Add(time.Duration((1 + 10*rand.Float64()) * float64(w.settings.Interval)))
+// ended reports how a remedy has ended, and lets the next one begin.
+func (w *Watcher) ended(ctx context.Context, login config.Cluster, r *run, err error) {
+	if r.wanted && r.after == nil {
+		if view, err := fleet.AwaitView(ctx, w.View, login.Name); err == nil { // Otherwise, they stay unknown.
+			r.after = measure(&view)
 		}
-	case errors.Is(err, context.Canceled):
-		a.failure = "it was stopped; completed steps were not undone"
-	default:
-		a.failure = err.Error()
 	}
-	w.attempts[at] = a
+	w.read(ctx, login, r.on) // The next decision must know of this remedy.
+
+	now := time.Now()
+	w.mu.Lock()
+	report := r.conclude(err, now, w.settings.Interval)
 	w.mu.Unlock()
-	if err != nil && (idle(err) || (locked || exhausted) && a.failure == before) {
-		w.Logger.Info("remedy not begun", "cluster", p.Cluster, "policy", p.Policy.Name, "reason", err)
+	background.Wake(w.changed)
+
+	if !report {
+		w.Logger.Info("remedy not begun", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
 		return
 	}
-	e := store.Event{
-		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
-		Message: "Policy " + p.Policy.Name + " has helped: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
-		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": by, "before": values(p.Figures), "after": values(after)},
-	}
-	c := store.Change{Time: e.Time, User: by, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done}
-	if err != nil {
-		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" has failed: "+a.failure
-		e.Data["command"] = p.Command // completes the rest
-		c.Outcome, c.Reason = store.Failed, a.failure
-	}
-	w.Events.Add(e)
-	w.Audit(c)
+	event, change := r.outcome(ops.FailureOf(err), now)
+	w.Audit(change)
+	w.Events.Add(event)
 }
 
-func values(list []Figure) map[string]float64 {
-	m := map[string]float64{}
-	for _, f := range list {
-		if value, known := f.Value.Get(); known {
-			m[f.Figure] = value
+// conclude tells the tracker and the counters about the end of a remedy, and returns whether there
+// is an outcome to report. The caller holds the lock of the Watcher.
+func (r *run) conclude(err error, now time.Time, interval time.Duration) (report bool) {
+	c, policy := r.on, r.proposal.Policy.Name
+	c.running = nil
+	if err == nil {
+		c.counts[Result{policy, Helped}]++
+		return true
+	}
+
+	failure := ops.FailureOf(err)
+	_, locked := errors.AsType[ops.Locked](err)
+	_, refused := errors.AsType[ops.Refused](err)
+	_, unwanted := errors.AsType[unwantedError](err)
+	stopping := errors.Is(err, context.Canceled) || errors.Is(err, ops.ErrStopping)
+	switch {
+	case r.wanted: // The cooldown follows, unless the attempt could not even be recorded.
+		if !c.record.has(policy, r.claimed) {
+			c.tracker.Postpone(policy, failure, now.Add(retryPause))
 		}
+	case locked || unwanted || stopping:
+		// Two processes that take the lock at the same moment both withdraw, so they must not
+		// return together.
+		c.tracker.Postpone(policy, failure, now.Add(rand.N(max(interval, time.Second))))
+		return false
+	case refused:
+		c.tracker.Postpone(policy, failure, now.Add(retryPause))
+		return false
+	default:
+		c.tracker.Postpone(policy, failure, now.Add(retryPause))
 	}
-	return m
+
+	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimed, Ended: now, Failure: failure, By: r.by})
+	if !r.wanted && r.proposal.Failure == failure {
+		return false // It has been reported, and nothing was changed.
+	}
+	c.counts[Result{policy, Failed}]++
+	return true
 }
 
-// stop ends the running remedies whose policies may no longer act, after their current steps.
-func (w *Watcher) stop() {
+// stopForbidden ends the running remedies whose policies may no longer act, after their current
+// steps.
+func (w *Watcher) stopForbidden(s Settings) {
+	logins := w.logins()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for at, a := range w.attempts {
-		if !a.running || a.job == "" {
+
+	for name, c := range w.clusters {
+		if c.running == nil || c.running.job == "" {
 			continue
 		}
-		for _, c := range w.Clusters() {
-			if c.Name == at.cluster && !w.settings.mayAct(at, c.Labels) {
-				w.Jobs.Cancel(a.job)
-			}
+		allows := func(login config.Cluster) bool {
+			_, acts := s.acting(name, login.Labels, c.running.proposal.Policy.Name)
+			return login.Name == name && acts
+		}
+		if !slices.ContainsFunc(logins, allows) {
+			w.Jobs.Cancel(c.running.job)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 // furnish adds a tested backup, and the slow disk. The real disks are equally slow, and slower
 // still on a busy machine. Elections count as long past.
 func (e *exporter) furnish(v *fleet.View) {
-	v.Track.LeaderSince = cluster.Opt[time.Time]{}
+	v.Track = cluster.Track{}
 	v.Backups = &fleet.Backups{OK: true, Proof: true, State: backup.State{Proven: time.Now()}}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -159,6 +159,17 @@ func TestAct(t *testing.T) {
 			if written := stop(); written == 0 {
 				t.Error("no write succeeded")
 			}
+			done := slices.Concat(one.succeeded(), two.succeeded())[0]
+			before, after := done.Data["before"].(map[string]float64), done.Data["after"].(map[string]float64)
+			if before["nospace"] != 1 || before["database"] < 0.9 || after["nospace"] != 0 || after["database"] > 0.5 || len(after) != len(before) {
+				t.Errorf("figures before %v, and after %v", before, after)
+			}
+			for _, e := range []*exporter{one, two} {
+				etcdtest.Eventually(t, 2*time.Minute, "both exporters show the remedy", func() bool {
+					r := e.w.Report("lab")
+					return len(r.Outcomes) == 1 && r.Outcomes[0].Result == Helped && len(r.Failures) == 0
+				})
+			}
 			attempts := attemptsIn(t, client)
 			if len(attempts) != 1 || attempts[0].Policy != "nospace" || !attempts[0].Helped {
 				t.Errorf("kept in the cluster: %+v", attempts)
@@ -199,7 +210,7 @@ func TestActOnDisks(t *testing.T) {
 			if done.Data["policy"] != "fragmentation" || before["reclaimable"] < 0.3 || after["reclaimable"] > 0.1 {
 				t.Errorf("%+v", done)
 			}
-			if log := e.audit.List(); len(log) != 1 || log[0].Outcome != store.Done || log[0].User != "policy fragmentation" {
+			if log := e.audit.List(); len(log) != 1 || log[0].Outcome != store.Done || log[0].User != "policy fragmentation" || !strings.Contains(log[0].Reason, "; after: database 0.") {
 				t.Errorf("audit log: %+v", log)
 			}
 
@@ -284,12 +295,23 @@ func TestApproval(t *testing.T) {
 	}
 	follow(config.Approve)
 	etcdtest.Eventually(t, time.Minute, "the proposal may be approved", func() bool {
-		p := e.w.Proposals("lab")
+		p := e.w.Report("lab").Proposals
 		return len(p) > 0 && p[0].Policy.Acts() && len(p[0].Held) == 0
 	})
 	if n := len(e.succeeded()); n > 0 {
 		t.Errorf("%d remedies without an approval", n)
 	}
+
+	// The approval comes before the exporter has noticed the lock.
+	client := c.Client(t)
+	_, err := client.Put(t.Context(), "/etcd-monitor/operation", `{"id":"x","operation":"compact"}`)
+	etcdtest.OK(t, err)
+	if _, err := e.w.Approve(t.Context(), "lab", "fragmentation", "ann"); err == nil || !strings.Contains(err.Error(), "holds the lock") {
+		t.Errorf("a job that cannot run: %v", err)
+	}
+	_, err = client.Delete(t.Context(), "/etcd-monitor/operation")
+	etcdtest.OK(t, err)
+
 	job, err := e.w.Approve(t.Context(), "lab", "fragmentation", "ann")
 	if err != nil || job.By != "ann" {
 		t.Fatalf("%+v, %v", job, err)
@@ -318,27 +340,32 @@ func TestGiveUp(t *testing.T) {
 	const lock, past = "/etcd-monitor/operation", "/etcd-monitor/remedies"
 
 	put(lock, ops.Holder{ID: "x", Operation: "defragment", By: "policy x", Host: "gone", Since: ago(2 * time.Hour)})
-	if e := newExporter(t, c).await(store.RemedyFailed); !strings.Contains(e.Message, "ctl unlock") {
-		t.Errorf("a lock was left behind: %+v", e)
+	e := newExporter(t, c)
+	heldBy := func(why string) {
+		t.Helper()
+		etcdtest.Eventually(t, 2*time.Minute, why, func() bool {
+			p := e.w.Report("lab").Proposals
+			return len(p) == 1 && len(p[0].Held) == 1 && strings.Contains(p[0].Held[0], why)
+		})
 	}
-	_, err := client.Delete(t.Context(), lock)
-	etcdtest.OK(t, err)
+	if left := e.await(store.LockLeftBehind); left.Data["command"] != "etcd-monitor ctl --config.file=monitor.yml --cluster=lab unlock" {
+		t.Errorf("a lock was left behind: %+v", left)
+	}
+	heldBy("holds the lock")
 
 	put(past, []ops.Attempt{failed(72 * time.Hour), failed(50 * time.Hour), failed(30 * time.Hour)})
-	if e := newExporter(t, c).await(store.RemedyFailed); !strings.Contains(e.Message, "failed 3 times in a row") {
-		t.Errorf("three failures: %+v", e)
+	etcdtest.Eventually(t, time.Minute, "the failures are read", func() bool { return len(e.w.Report("lab").Outcomes) == 3 })
+	_, err := client.Delete(t.Context(), lock)
+	etcdtest.OK(t, err)
+	heldBy("failed 3 times in a row")
+	if r := e.w.Report("lab"); len(r.Failures) != 1 || len(r.LeftBehind) > 0 {
+		t.Errorf("a policy that has stopped: %+v", r)
 	}
 
 	put(past, []ops.Attempt{{Policy: "fragmentation", Begun: ago(-5 * time.Hour), Helped: true}})
-	e := newExporter(t, c)
-	etcdtest.Eventually(t, 2*time.Minute, "an attempt", func() bool {
-		e.w.mu.Lock()
-		defer e.w.mu.Unlock()
-		a, tried := e.w.attempts[place{"lab", "fragmentation"}]
-		return tried && !a.running
-	})
+	heldBy("a clock was set back")
 	if list, _ := e.events.List(store.EventFilter{Types: []store.EventType{store.RemedyFailed, store.RemedySucceeded}}); len(list) > 0 {
-		t.Errorf("the clock was set back: %+v", list)
+		t.Errorf("nothing was tried, but: %+v", list)
 	}
 	for _, m := range c.Members() {
 		if s, err := m.Status(t.Context()); err != nil || s.DbSize < 50<<20 {

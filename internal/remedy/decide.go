@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -16,7 +17,11 @@ type Case struct {
 	// Since is when the conditions of the policy began to hold without interruption.
 	Since time.Time
 	Now   time.Time
+	// Record is the last remedies and the lock of the cluster.
+	Record Record
 	Settings
+
+	retry obstacle // after an attempt of this process that could not begin
 }
 
 // Settings apply to all clusters.
@@ -42,7 +47,13 @@ type Proposal struct {
 	// Held lists why it must not be done by itself now. If it is empty, nothing speaks
 	// against it.
 	Held []string
-	// Failure is why the last attempt of this process has failed; "" if there was none.
+	// Until is when the last of those reasons ends. It is zero if there is none, and if time
+	// alone does not end all of them.
+	Until time.Time
+	// Unchecked lists the guards that could not be checked, each with its reason.
+	Unchecked []string
+	// Failure is why the last remedy of the policy has failed, as long as that matters; "" if
+	// it has not. A Tracker sets it.
 	Failure string
 
 	operation ops.Operation
@@ -66,38 +77,27 @@ func Decide(c Case) (Proposal, bool) {
 	if len(plan.Refusals) > 0 {
 		plan.Steps = plan.Steps[:0] // planning ended there
 	}
-	return Proposal{
+
+	p := Proposal{
 		Cluster: c.View.Verdict.Cluster, Policy: c.Policy, Since: c.Since, Figures: figures, Plan: plan,
-		Command: action.command(&c, member), Held: held(&c, &f, action, plan), operation: operation,
-	}, true
+		Command: action.command(&c, member), Unchecked: unchecked(&c), operation: operation,
+	}
+	p.holdBack(slices.Concat(guards(&c, &f, action, plan), limits(&c)))
+	return p, true
 }
 
-// Conditions reports whether the conditions of a policy hold now, and returns the figures
-// that it compares. A figure that is not known fulfils no condition.
-func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
-	list, there := evaluate(view, p)
-	return list, cluster.IsTrue(there)
-}
-
-// evaluate is like Conditions, but its result is unknown if it depends on an unknown figure.
-func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
-	f := factsOf(view, view.Verdict.Start)
-	there, complete := problems[p.Trigger](view, &f) != nobody, true
-	list := make([]Figure, 0, len(p.When.All))
-	for _, c := range p.When.All {
-		value, member := figures[c.Figure](view)
-		list = append(list, Figure{Comparison: c, Value: value, Member: member})
-		if v, known := value.Get(); known {
-			there = there && (c.Below && v < c.Limit || !c.Below && v > c.Limit)
-		} else {
-			complete = false
+// holdBack sets Held and Until.
+func (p *Proposal) holdBack(obstacles []obstacle) {
+	for _, o := range obstacles {
+		p.Held = append(p.Held, o.why)
+		if o.until.After(p.Until) {
+			p.Until = o.until
 		}
 	}
 
-	if there && !complete {
-		return list, cluster.Opt[bool]{}
+	if slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.until.IsZero() }) {
+		p.Until = time.Time{}
 	}
-	return list, cluster.Known(there)
 }
 
 // factsOf returns the facts from which operations are planned.

@@ -15,15 +15,28 @@ import (
 // calm is how long the leadership must not have changed.
 const calm = 5 * time.Minute
 
-// held returns why nothing must be done by itself now. No policy can loosen these guards. What
-// package ops refuses is not done either: among others, that is every change while another
-// operation is running, or without a confirmed member list.
-func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
-	list := slices.Clone(plan.Refusals)
+// firstTerm is the raft term of the first leader that a cluster elects.
+const firstTerm = 2
+
+// obstacle is one reason why a remedy must not be carried out now.
+type obstacle struct {
+	why   string
+	until time.Time // zero if time alone does not end it
+}
+
+// guards returns why nothing must be done to the cluster in its present state. No policy can
+// loosen them. What package ops refuses is not done either: among others, that is every change
+// without a confirmed member list.
+func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []obstacle {
+	var list []obstacle
 	hold := func(why string) {
 		if why != "" {
-			list = append(list, why)
+			list = append(list, obstacle{why: why})
 		}
+	}
+
+	for _, refusal := range plan.Refusals {
+		hold(refusal)
 	}
 	if troubles := f.Troubles(); len(troubles) > 0 { // also while members are being added
 		hold("not every member is healthy: " + troubles[0])
@@ -31,22 +44,51 @@ func held(c *Case, f *ops.Facts, a action, plan ops.Plan) []string {
 	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
 		hold("the cluster cannot lose a member")
 	}
-	if since, changed := c.View.Track.LeaderSince.Get(); changed && c.Now.Sub(since) < calm {
-		hold("the leader changed less than " + calm.String() + " ago")
-	}
+	list = append(list, election(c)...)
 	hold(upgrading(c.View.Verdict.Members))
 	hold(backingUp(f))
-	if c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) { // Comparisons are optional.
+	if c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) {
 		hold("the members have different data")
 	}
+
 	if a.defragments {
 		hold(risky(c.View.Verdict.Members))
 	}
 	if a.final {
 		hold(unproven(c))
 	}
-	if !c.Policy.Hours.Contains(c.Now) {
-		hold(fmt.Sprintf("it is %s, outside the hours of the policy, %s", c.Now.Format("15:04"), c.Policy.Hours))
+	return list
+}
+
+// election returns the obstacle that the leader has changed recently, or may have. etcd does not
+// report since when a member leads, so a process that has just started must wait.
+func election(c *Case) []obstacle {
+	track := c.View.Track
+	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < calm {
+		return []obstacle{{"the leader changed less than " + calm.String() + " ago", since.Add(calm)}}
+	}
+
+	neverChanged := c.View.Verdict.Leader.Term <= firstTerm
+	if seen, ok := track.FirstLeader.Get(); ok && !neverChanged && c.Now.Sub(seen) < calm {
+		return []obstacle{{"the cluster has been monitored for less than " + calm.String() + ", and its leader may have changed just before", seen.Add(calm)}}
+	}
+	return nil
+}
+
+// unchecked returns the guards that could not be checked, and that do not hold a remedy back
+// because most clusters would then never get one.
+func unchecked(c *Case) []string {
+	var list []string
+	switch hash := c.View.Hash; {
+	case hash == nil:
+		list = append(list, "whether the members have the same data, because they were not compared (--collector.hash)")
+	case !hash.Mismatch.OK:
+		list = append(list, "whether the members have the same data, because the last comparison was incomplete")
+	}
+
+	silent := func(m cluster.Member) bool { return m.Status != nil && !m.Status.DowngradeEnabled.OK }
+	if slices.ContainsFunc(c.View.Verdict.Members, silent) {
+		list = append(list, "whether a downgrade is enabled, because etcd before 3.6 does not report it")
 	}
 	return list
 }

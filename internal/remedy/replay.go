@@ -15,7 +15,8 @@ var HistoryEvents = []store.EventType{store.ClusterConnected, store.LeaderChange
 
 // Replay repeats the decisions for the recorded history of a cluster. History has no
 // quotas, versions and thresholds: they are taken from Now. It is assumed that no watchers
-// were behind, and that no backups were being taken. Backups count as tested from the
+// were behind, that no backups were being taken, and that no remedy was carried out.
+// Backups count as tested from the
 // beginning if they were tested at all.
 type Replay struct {
 	Settings            // with the resolution of the history as Interval
@@ -37,7 +38,7 @@ func (r *Replay) Next(p store.Point) []Proposal {
 		r.follow(&r.Events[r.next])
 	}
 	view := r.view(p)
-	return slices.DeleteFunc(r.tracker.Next(&view, r.Settings, p.At), func(p Proposal) bool { return !p.New })
+	return slices.DeleteFunc(r.tracker.Next(&view, Record{Read: true}, r.Settings, p.At).Proposals, func(p Proposal) bool { return !p.New })
 }
 
 // follow updates what the points do not have.

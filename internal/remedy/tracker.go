@@ -1,53 +1,177 @@
 package remedy
 
 import (
+	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
-// lapse is how long the conditions of a policy may be out of sight without beginning anew: a
-// round in which a member did not answer in time has no figures of it.
-const lapse = time.Minute
+const (
+	// maxGap is how long it may be unknown whether the conditions of a policy hold, without their
+	// duration beginning anew. A round in which a member answers too late has no figures of it.
+	maxGap = time.Minute
+	// minShown is how long a failure is reported even if its problem is gone, so that every
+	// Prometheus scrapes it.
+	minShown = 5 * time.Minute
+)
 
-// Tracker follows the problems of one cluster over time. The zero value is ready to use.
+// Tracker follows the problems of one cluster over time. It makes no requests and has no clock.
+// The zero value is ready to use.
 type Tracker struct {
-	seen map[string]span // by policy
+	policies map[string]*tracked // by name
 }
 
-// span is when the conditions of a policy were first and last seen to hold.
-type span struct {
-	first, last time.Time
-	proposed    bool // there was a proposal
-	free        bool // against which nothing spoke
+// tracked is what a Tracker remembers of a policy.
+type tracked struct {
+	policy      config.Policy
+	first, last time.Time // when its conditions were first and last seen to hold; zero if they do not
+	proposed    bool      // there was a proposal since first
+	free        bool      // there was one against which nothing spoke
+
+	retry      obstacle  // after an attempt that could not begin
+	unrecorded Outcome   // a failure of this process that the cluster may not have
+	reported   time.Time // when the failure that is being reported has ended
+}
+
+// Report is the state of remediation on one cluster.
+type Report struct {
+	Cluster   string
+	Policies  []config.Policy // those that apply
+	Proposals []Proposal
+	// Failures has the last remedy of each policy if that has failed, until it no longer matters.
+	Failures []Outcome
+	// Outcomes are the last remedies of all processes, oldest first.
+	Outcomes []Outcome
+	// LeftBehind has the locks whose operations have probably crashed.
+	LeftBehind []ops.Holder
+	Unlock     string // the command that releases them
+	Record     Record
+}
+
+// Due returns the proposal to carry out now, if there is one.
+func (r *Report) Due() (Proposal, bool) {
+	for _, p := range r.Proposals {
+		if p.Policy.Mode == config.Act && len(p.Held) == 0 {
+			return p, true
+		}
+	}
+	return Proposal{}, false
 }
 
 // Next returns what the policies would do to the cluster in its next View.
-func (t *Tracker) Next(view *fleet.View, s Settings, now time.Time) []Proposal {
-	seen := map[string]span{}
-	var list []Proposal
-	for _, p := range s.For(view.Verdict.Cluster, view.Labels) {
-		lasted, known := t.seen[p.Name]
-		if now.Before(lasted.last) || now.Sub(lasted.last) > max(lapse, 2*s.Interval) { // also if the clock was set back
-			known = false
+func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Time) Report {
+	r := Report{Cluster: view.Verdict.Cluster, Policies: s.For(view.Verdict.Cluster, view.Labels), Outcomes: record.outcomes(), Record: record}
+	for _, holder := range record.Holders {
+		if !record.Busy && leftBehind(holder, now) {
+			r.LeftBehind, r.Unlock = append(r.LeftBehind, holder), s.unlockCommand(r.Cluster)
 		}
-		_, there := Conditions(view, p)
-		switch {
-		case there && !known:
-			lasted = span{first: now, last: now}
-		case there:
-			lasted.last = now
-		case !known:
+	}
+
+	current := map[string]*tracked{}
+	for _, policy := range r.Policies {
+		p := t.policies[policy.Name]
+		if p == nil {
+			p = &tracked{}
+		}
+		current[policy.Name] = p
+
+		_, holds := evaluate(view, policy)
+		p.observe(policy, holds, now, max(maxGap, 2*s.Interval))
+		failure, failed := p.failure(&r, holds, now)
+		if failed {
+			r.Failures = append(r.Failures, failure)
+		}
+
+		proposal, ok := Decide(Case{View: *view, Policy: policy, Since: p.first, Now: now, Record: record, Settings: s, retry: p.retry})
+		if ok {
+			proposal.New, proposal.Failure = p.propose(len(proposal.Held) == 0), failure.Failure
+			r.Proposals = append(r.Proposals, proposal)
+		}
+	}
+	t.policies = current
+	return r
+}
+
+// observe updates for how long the conditions have held. One measurement against them ends that,
+// and so do other conditions after a reload, and a clock that was set back.
+func (p *tracked) observe(policy config.Policy, holds cluster.Opt[bool], now time.Time, gap time.Duration) {
+	same := policy.Trigger == p.policy.Trigger && slices.Equal(policy.When.All, p.policy.When.All)
+	interrupted := now.Before(p.last) || now.Sub(p.last) > gap
+	if !same || interrupted || cluster.IsFalse(holds) {
+		p.first, p.last, p.proposed, p.free = time.Time{}, time.Time{}, false, false
+	}
+	p.policy = policy
+
+	if cluster.IsTrue(holds) {
+		if p.first.IsZero() {
+			p.first = now
+		}
+		p.last = now
+	}
+}
+
+// propose notes a proposal. It reports whether that is the first one for the problem, or the first
+// against which nothing speaks.
+func (p *tracked) propose(free bool) (isNew bool) {
+	isNew = !p.proposed || free && !p.free
+	p.proposed, p.free = true, p.free || free
+	return isNew
+}
+
+// failure returns the last remedy of the policy if it has failed and that still matters: at first
+// always, then until its problem is gone. If the problem returns later, the failure does not,
+// unless the policy has stopped.
+func (p *tracked) failure(r *Report, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
+	last := p.unrecorded
+	for _, o := range r.Outcomes {
+		if o.Policy != p.policy.Name || o.Result == Running {
 			continue
 		}
-		if proposal, ok := Decide(Case{View: *view, Policy: p, Since: lasted.first, Now: now, Settings: s}); ok {
-			free := len(proposal.Held) == 0
-			proposal.New = !lasted.proposed || free && !lasted.free
-			lasted.proposed, lasted.free = true, lasted.free || free
-			list = append(list, proposal)
+		if !lastSign(o.Attempt).Before(last.Begun) && !o.Open() {
+			p.unrecorded = Outcome{} // the cluster has this attempt, or a later one
 		}
-		seen[p.Name] = lasted
+		if p.unrecorded.Result == "" || o.Begun.After(last.Ended) {
+			last = o
+		}
 	}
-	t.seen = seen
-	return list
+
+	at := lastSign(last.Attempt)
+	recent := now.Sub(at).Abs() < minShown
+	lasting := p.reported.Equal(at) && !cluster.IsFalse(holds)
+	stopped := r.Record.stopped(p.policy.Name) && cluster.IsTrue(holds)
+	if last.Result != Failed || !recent && !lasting && !stopped {
+		p.reported = time.Time{}
+		return Outcome{}, false
+	}
+	p.reported = at
+	return last, true
+}
+
+// Fail notes that an attempt of this process has failed, because it may have been unable to record
+// that in the cluster.
+func (t *Tracker) Fail(a ops.Attempt) {
+	if p := t.policies[a.Policy]; p != nil {
+		p.unrecorded = Outcome{a, Failed}
+	}
+}
+
+// Postpone holds a policy back after an attempt that could not begin, and so has no pause after it.
+func (t *Tracker) Postpone(policy, why string, until time.Time) {
+	if p := t.policies[policy]; p != nil {
+		p.retry = obstacle{"the last attempt could not begin, and is repeated at " + timestamp(until) + ": " + why, until}
+	}
+}
+
+// active reports whether the conditions of a policy that may act hold.
+func (t *Tracker) active() bool {
+	for _, p := range t.policies {
+		if p.policy.Acts() && !p.first.IsZero() {
+			return true
+		}
+	}
+	return false
 }

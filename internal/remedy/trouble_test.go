@@ -105,7 +105,7 @@ func TestReplacedDuringRemedy(t *testing.T) {
 			p.Policy.Mode = config.Act
 			w.Follow(Settings{Remediation: config.Remediation{Enabled: true, Policies: []config.Policy{p.Policy}}})
 			replaced = time.Now()
-			wanted := w.wanted(t.Context(), &p)
+			_, wanted := w.confirm(t.Context(), &p, Record{Read: true})
 			replaced = time.Now()
 			_, helped := w.helped(t.Context(), &p)
 			if !strings.Contains(fmt.Sprint(wanted), c.wanted) || !strings.Contains(fmt.Sprint(helped), c.helped) {

@@ -23,12 +23,12 @@ func TestGuardsHoldWhatIsUnknown(t *testing.T) {
 
 func TestUnknownFiguresAreNoSuccess(t *testing.T) {
 	policy := bundled(t, "fragmentation")
-	if _, err := resolved(new(healthy(3)), policy); err != nil {
+	if err := resolved(new(healthy(3)), policy); err != nil {
 		t.Errorf("a healthy cluster: %v", err)
 	}
 
 	view := healthy(3, fragmented, func(v *fleet.View) { v.Quotas = nil })
-	if _, err := resolved(&view, policy); err == nil || !strings.Contains(err.Error(), "unknown whether the steps helped") {
+	if err := resolved(&view, policy); err == nil || !strings.Contains(err.Error(), "unknown whether the steps helped") {
 		t.Errorf("without quotas: %v", err)
 	}
 }

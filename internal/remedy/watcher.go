@@ -2,9 +2,12 @@ package remedy
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
+	"maps"
+	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -21,7 +24,7 @@ type Options struct {
 	Views  func() []fleet.View // the clusters as of their last rounds
 	Events *store.Events       // receives the events; may be nil
 
-	// The other ones are for policies that may act. View observes a cluster now.
+	// The other ones are for clusters with a login for operations. View observes a cluster now.
 	View     func(ctx context.Context, cluster string) (fleet.View, error)
 	Clusters func() []config.Cluster
 	Jobs     *ops.Jobs
@@ -32,18 +35,33 @@ type Options struct {
 type Watcher struct {
 	Options
 
-	changed  chan struct{}  // receives a value when there are new settings
-	starting sync.WaitGroup // remedies
+	changed chan struct{}  // receives a value when there is a reason to decide again at once
+	work    sync.WaitGroup // readings of records, and remedies that are being started
 
-	mu        sync.Mutex // guards the fields below
-	settings  Settings
-	proposals []Proposal
-	attempts  map[place]attempt
+	mu       sync.Mutex // guards the fields below, and everything in a watched
+	settings Settings
+	clusters map[string]*watched // by name
 }
+
+// watched is the state of one cluster.
+type watched struct {
+	tracker Tracker
+	report  Report
+
+	record  Record
+	readAt  time.Time // when the reading that gave record began
+	reading bool
+
+	running *run           // the remedy of this process, if there is one
+	counts  map[Result]int // remedies of this process
+}
+
+// Result is one result of the remedies of a policy.
+type Result struct{ Policy, Result string }
 
 // New returns a Watcher without policies.
 func New(o Options) *Watcher {
-	return &Watcher{Options: o, changed: make(chan struct{}, 1), attempts: map[place]attempt{}}
+	return &Watcher{Options: o, changed: make(chan struct{}, 1), clusters: map[string]*watched{}}
 }
 
 // Follow replaces the settings.
@@ -54,38 +72,43 @@ func (w *Watcher) Follow(s Settings) {
 	background.Wake(w.changed)
 }
 
-// Proposals returns what the policies would do now to a cluster.
-func (w *Watcher) Proposals(cluster string) []Proposal {
-	return slices.DeleteFunc(w.All(), func(p Proposal) bool { return p.Cluster != cluster })
-}
-
-// All returns what the policies would do now.
-func (w *Watcher) All() []Proposal {
+// Report returns the state of remediation on a cluster. It is zero if remediation is off.
+func (w *Watcher) Report(cluster string) Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.proposals)
+	if c := w.clusters[cluster]; c != nil {
+		return c.report
+	}
+	return Report{}
 }
 
-// Run looks at the clusters until ctx ends. It does nothing as long as remediation is off.
+// Each calls visit with the state of every cluster, and with the number of remedies that this
+// process has carried out there. visit must not call the Watcher.
+func (w *Watcher) Each(visit func(*Report, map[Result]int)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(w.clusters)) {
+		visit(&w.clusters[name].report, w.clusters[name].counts)
+	}
+}
+
+// Run decides about the clusters until ctx ends. It does nothing as long as remediation is off.
 func (w *Watcher) Run(ctx context.Context) {
-	defer w.starting.Wait()
-	var trackers map[string]*Tracker // by cluster
+	defer w.work.Wait()
 	for {
 		w.mu.Lock()
 		s := w.settings
 		w.mu.Unlock()
-		w.stop()
+
+		var views []fleet.View
 		var next <-chan time.Time
 		if s.Enabled {
-			trackers = w.look(trackers, s, time.Now())
-			next = time.After(s.Interval)
-		} else {
-			trackers = nil
-			w.keep(nil)
+			views, next = w.Views(), time.After(s.Interval)
 		}
-		for _, p := range w.due(time.Now()) {
-			w.starting.Go(func() { _, _ = w.begin(ctx, &p, "policy "+p.Policy.Name) }) // it reports errors itself
-		}
+		w.stopForbidden(s)
+		w.decide(views, s, time.Now())
+		w.advance(ctx, s, time.Now())
+
 		select {
 		case <-ctx.Done():
 			return
@@ -95,87 +118,109 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 }
 
-// look decides about every cluster, and returns the trackers of those that there are.
-func (w *Watcher) look(trackers map[string]*Tracker, s Settings, now time.Time) map[string]*Tracker {
-	current := map[string]*Tracker{}
-	var list []Proposal
-	for _, view := range w.Views() {
-		name := view.Verdict.Cluster
-		if current[name] = trackers[name]; current[name] == nil {
-			current[name] = &Tracker{}
+// decide makes the reports about these clusters, and forgets all others.
+func (w *Watcher) decide(views []fleet.View, s Settings, now time.Time) {
+	var events []store.Event
+	w.mu.Lock()
+	current := map[string]*watched{}
+	for i := range views {
+		name := views[i].Verdict.Cluster
+		c := w.clusters[name]
+		if c == nil {
+			c = &watched{counts: map[Result]int{}}
 		}
-		list = append(list, current[name].Next(&view, s, now)...)
+		current[name] = c
+
+		record, before := c.record, c.report
+		record.Busy = c.running != nil || w.Jobs != nil && w.Jobs.Busy(name)
+		c.report = c.tracker.Next(&views[i], record, s, now)
+		events = append(events, news(&before, &c.report, now)...)
 	}
-	w.keep(list)
-	return current
+
+	for name, c := range w.clusters {
+		if current[name] == nil && c.running != nil { // Its remedy must still be stopped.
+			current[name], c.report = c, Report{Cluster: name}
+		}
+	}
+	w.clusters = current
+	w.mu.Unlock()
+
+	for _, e := range events {
+		w.publish(e)
+	}
 }
 
-// due returns the proposals to carry out now, at most one for each cluster. After an attempt,
-// however it ended, the policy waits.
-func (w *Watcher) due(now time.Time) []Proposal {
+// advance starts the remedies that are due, and reads the records that are outdated.
+func (w *Watcher) advance(ctx context.Context, s Settings, now time.Time) {
+	logins := w.logins()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	busy := map[string]bool{}
-	for at, a := range w.attempts {
-		busy[at.cluster] = busy[at.cluster] || a.running
-	}
-	var list []Proposal
-	for _, p := range w.proposals {
-		wait := w.attempts[place{p.Cluster, p.Policy.Name}].next
-		if p.Policy.Mode == config.Act && len(p.Held) == 0 && !busy[p.Cluster] && !now.Before(wait) {
-			busy[p.Cluster] = true
-			list = append(list, p)
+
+	for _, login := range logins {
+		c := w.clusters[login.Name]
+		if c == nil || !s.Enabled {
+			continue
+		}
+
+		if p, due := c.report.Due(); due && c.running == nil {
+			r := c.claim(&p, "policy "+p.Policy.Name)
+			w.work.Go(func() { _, _ = w.start(ctx, login, r) }) // It reports its errors itself.
+		}
+		if !c.reading && now.Sub(c.readAt) >= c.recordAge(s.Interval) {
+			c.reading = true
+			w.work.Go(func() { w.readInBackground(ctx, login, c) })
 		}
 	}
-	return list
 }
 
-// keep stores the proposals, and reports the new ones.
-func (w *Watcher) keep(list []Proposal) {
+// logins returns the clusters that have a login for operations.
+func (w *Watcher) logins() []config.Cluster {
+	if w.Clusters == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(w.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
+}
+
+// idleRecordAge is how often the record of a cluster is read while nothing depends on it. Each
+// reading is a login and two raft entries.
+const idleRecordAge = time.Minute
+
+// recordAge returns the age from which the record is read again.
+func (c *watched) recordAge(interval time.Duration) time.Duration {
+	if c.tracker.active() || len(c.record.Holders) > 0 {
+		return interval / 2 // in every round, although rounds are not exactly an interval apart
+	}
+	return idleRecordAge
+}
+
+func (w *Watcher) readInBackground(ctx context.Context, login config.Cluster, c *watched) {
+	w.read(ctx, login, c)
 	w.mu.Lock()
-	for i := range list {
-		list[i].Failure = w.attempts[place{list[i].Cluster, list[i].Policy.Name}].failure
-	}
-	w.proposals = list
-	w.mu.Unlock()
-	for _, p := range list {
-		if p.New {
-			w.Logger.Info("remedy proposed", "cluster", p.Cluster, "policy", p.Policy.Name, "action", p.Policy.Action, "held_back_by", p.Held)
-			w.Events.Add(p.event())
-		}
-	}
+	defer w.mu.Unlock()
+	c.reading = false
 }
 
-// event returns the event with which the proposal begins.
-func (p *Proposal) event() store.Event {
-	return store.Event{
-		Time: p.Plan.Time, Type: store.RemedyProposed, Severity: store.Info, Cluster: p.Cluster, Message: p.Summary() + p.objections(),
-		Data: map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "command": p.Command, "held_back_by": p.Held},
-	}
-}
+// read reads the record of a cluster, and returns the newest one that is known.
+func (w *Watcher) read(ctx context.Context, login config.Cluster, c *watched) Record {
+	began := time.Now()
+	found, err := w.Jobs.Record(ctx, login)
 
-// reasons are those of triggers that need no figure.
-var reasons = map[string]string{"nospace": "the alarm NOSPACE is active", "learner": "a learner has caught up"}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if began.Before(c.readAt) || errors.Is(ctx.Err(), context.Canceled) {
+		return Record{Record: found, Read: err == nil, Err: err}
+	}
 
-// Summary describes the proposal in one line.
-func (p *Proposal) Summary() string {
-	var why []string
-	if reason := reasons[p.Policy.Trigger]; reason != "" {
-		why = append(why, reason)
+	before := c.record
+	c.readAt, c.record.Err = began, err
+	if err == nil {
+		c.record = Record{Record: found, Read: true}
 	}
-	for _, f := range p.Figures {
-		why = append(why, f.String())
+	if err != nil && before.Err == nil {
+		w.Logger.Warn("last remedies and lock could not be read", "cluster", login.Name, "err", err)
 	}
-	text := "Policy " + p.Policy.Name + " would " + strings.ReplaceAll(p.Policy.Action, "_", " ")
-	if len(why) > 0 {
-		text += ", because " + strings.Join(why, " and ")
+	if !reflect.DeepEqual(before.Record, c.record.Record) || before.Read != c.record.Read || fmt.Sprint(before.Err) != fmt.Sprint(err) {
+		background.Wake(w.changed)
 	}
-	return text
-}
-
-func (p *Proposal) objections() string {
-	if len(p.Held) == 0 {
-		return ""
-	}
-	return ". Not now: " + strings.Join(p.Held, "; ")
+	return c.record
 }

@@ -12,35 +12,43 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
-// TestTracker: a problem must last as long as its policy says. One round without figures
-// changes nothing; a longer gap, or a clock that was set back, begins anew.
+// TestTracker: a problem must last as long as its policy says. One round without figures changes
+// nothing. One that measures no problem begins anew, as do a longer gap and a clock that was set
+// back.
 func TestTracker(t *testing.T) {
 	only := config.Remediation{Enabled: true, Policies: []config.Policy{bundled(t, "fragmentation")}}
-	well, ill := healthy(3), healthy(3, fragmented)
+	well, ill, silent := healthy(3), healthy(3, fragmented), healthy(3, down(3))
+	during := func(from, to time.Duration) func(time.Duration) bool {
+		return func(at time.Duration) bool { return at >= from && at <= to }
+	}
+	const round = 10 * time.Second
 	for _, c := range []struct {
-		name string
-		step time.Duration
-		skip func(at time.Duration) bool // there is no View then
-		back bool                        // the clock is set back after 20 minutes
-		want time.Duration               // of the first proposal; 0 for none
+		name  string
+		step  time.Duration
+		other *fleet.View
+		when  func(at time.Duration) bool // the cluster is as in other
+		back  bool                        // the clock is set back after 20 minutes
+		want  time.Duration               // of the first proposal; 0 for none
 	}{
-		{"without interruption", 10 * time.Second, nil, false, 30 * time.Minute},
-		{"one round without an answer", 10 * time.Second, func(at time.Duration) bool { return at == 20*time.Minute }, false, 30 * time.Minute},
-		{"a gap of two minutes", 10 * time.Second, func(at time.Duration) bool { return at >= 20*time.Minute && at <= 22*time.Minute }, false, 52*time.Minute + 10*time.Second},
-		{"the clock is set back", 10 * time.Second, nil, true, 50*time.Minute + 10*time.Second},
-		{"rare history", 10 * time.Minute, nil, false, 30 * time.Minute},
+		{name: "without interruption", step: round, want: 30 * time.Minute},
+		{name: "one round without an answer", step: round, other: &silent, when: during(20*time.Minute, 20*time.Minute), want: 30 * time.Minute},
+		{name: "one round without the problem", step: round, other: &well, when: during(20*time.Minute, 20*time.Minute), want: 50*time.Minute + round},
+		{name: "the problem in one round of six", step: round, other: &well, when: func(at time.Duration) bool { return at%time.Minute != 0 }},
+		{name: "a gap of two minutes", step: round, other: &silent, when: during(20*time.Minute, 22*time.Minute), want: 52*time.Minute + round},
+		{name: "the clock is set back", step: round, back: true, want: 50*time.Minute + round},
+		{name: "rare history", step: 10 * time.Minute, want: 30 * time.Minute},
 	} {
 		var tracker Tracker
 		var first time.Duration
 		for at := time.Duration(0); at < time.Hour && first == 0; at += c.step {
 			view, now := &ill, noon.Add(at)
-			if c.skip != nil && c.skip(at) {
-				view = &well
+			if c.when != nil && c.when(at) {
+				view = c.other
 			}
 			if c.back && at > 20*time.Minute {
 				now = now.Add(-5 * time.Hour)
 			}
-			if len(tracker.Next(view, Settings{Remediation: only, Interval: c.step}, now)) > 0 {
+			if r := tracker.Next(view, Record{}, Settings{Remediation: only, Interval: c.step}, now); len(r.Proposals) > 0 {
 				first = at
 			}
 		}
@@ -56,23 +64,22 @@ func TestEvents(t *testing.T) {
 	view := healthy(3, fragmented, down(3))
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View { return []fleet.View{view} }, Events: events})
 	s := Settings{Remediation: config.Remediation{Enabled: true, Policies: config.Bundled()}, Interval: time.Minute, File: "my file.yml"}
-	trackers := map[string]*Tracker{}
 	for minute := range 40 {
 		if minute == 35 {
 			view = healthy(3, fragmented)
 		}
-		trackers = w.look(trackers, s, noon.Add(time.Duration(minute)*time.Minute))
+		w.decide(w.Views(), s, noon.Add(time.Duration(minute)*time.Minute))
 	}
 	list, _ := events.List(store.EventFilter{Types: []store.EventType{store.RemedyProposed}})
 	if len(list) != 2 || !strings.Contains(list[0].Message, "Not now: ") || strings.Contains(list[1].Message, "Not now") || list[1].Data["command"] != "etcd-monitor ctl --config.file='my file.yml' --cluster=east defrag" {
 		t.Errorf("%+v", list)
 	}
-	if p := w.Proposals("east"); len(p) != 1 || len(w.Proposals("west")) > 0 || len(w.All()) != 1 {
+	if p := w.Report("east").Proposals; len(p) != 1 || len(w.Report("west").Proposals) > 0 {
 		t.Errorf("%+v", p)
 	}
 	view = healthy(3)
-	w.look(trackers, s, noon.Add(42*time.Minute))
-	if p := w.All(); len(p) > 0 {
+	w.decide(w.Views(), s, noon.Add(42*time.Minute))
+	if p := w.Report("east").Proposals; len(p) > 0 {
 		t.Errorf("although the problem is over: %+v", p)
 	}
 }

@@ -99,6 +99,7 @@ const (
 	RemedyProposed     EventType = "remedy_proposed" // by a policy of remediation
 	RemedySucceeded    EventType = "remedy_succeeded"
 	RemedyFailed       EventType = "remedy_failed"
+	LockLeftBehind     EventType = "lock_left_behind" // by an operation that has probably crashed
 )
 
 // EventTypes lists all types of events.
@@ -107,7 +108,7 @@ var EventTypes = []EventType{
 	ClusterConnected, ClusterUnreachable, ClusterReachable, QuorumLost, QuorumRestored, ClusterReplaced, LeaderChanged, SplitBrainDetected, SplitBrainCleared,
 	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, MemberStalled, VersionChanged,
 	AlarmRaised, AlarmCleared, EndpointFailed, EndpointAnswers, EndpointsFound, EndpointsNotFound, KeysChanged, AlertFiring, AlertResolved,
-	BenchmarkFinished, ConfigReloaded, ConfigRejected, RemedyProposed, RemedySucceeded, RemedyFailed,
+	BenchmarkFinished, ConfigReloaded, ConfigRejected, RemedyProposed, RemedySucceeded, RemedyFailed, LockLeftBehind,
 }
 
 // defaultEvents is how many events are kept by default.
@@ -176,7 +177,7 @@ var distinct = map[EventType][]string{
 	AlertFiring: {"fingerprint", "starts_at"}, AlertResolved: {"fingerprint", "starts_at"},
 	AlarmRaised: {"alarm"}, AlarmCleared: {"alarm"}, EndpointFailed: {"endpoint"}, EndpointAnswers: {"endpoint"},
 	LeaderChanged: {"term"}, ClusterReplaced: {"to"}, VersionChanged: {"to"}, KeysChanged: {"prefix"}, BenchmarkFinished: {"id"},
-	RemedyProposed: {"policy"}, RemedySucceeded: {"policy"}, RemedyFailed: {"policy"},
+	RemedyProposed: {"policy"}, RemedySucceeded: {"policy"}, RemedyFailed: {"policy"}, LockLeftBehind: {"lock"},
 }
 
 // subject returns what the event is about within its cluster. It begins with the type.

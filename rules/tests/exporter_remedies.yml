@@ -47,6 +47,30 @@ tests:
           - exp_labels: {cluster: prod, policy: nospace, severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
             exp_annotations:
               summary: The remediation policy nospace could not repair etcd cluster prod.
-              description: The last attempt of the policy nospace failed, and the problem of prod remains. The page of the cluster shows why, and the command that completes the repair.
+              description: The last remedy of the policy nospace for prod has failed. The page of the cluster shows why.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
+  - name: a lock that was left behind fires once for two exporters, until it is released
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_operation_lock_left_behind{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x4 1x10 0x45'}
+      - {series: 'etcd_monitor_operation_lock_left_behind{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0x5 1x9 0x45'}
+      - {series: 'etcd_monitor_operation_lock_left_behind{cluster="lab",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname="EtcdLockLeftBehind"}', exp_samples: []}
+      - eval_time: 7m
+        expr: ALERTS{alertname="EtcdLockLeftBehind",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdLockLeftBehind",alertstate="firing",cluster="prod",severity="warning",origin="exporter",kind="lock_left_behind",type="monitoring"}'}
+      - {eval_time: 30m, expr: 'ALERTS{alertname="EtcdLockLeftBehind"}', exp_samples: []}
+    alert_rule_test:
+      - alertname: EtcdLockLeftBehind
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {cluster: prod, severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
+            exp_annotations:
+              summary: An operation has held the lock of etcd cluster prod for more than 15 minutes.
+              description: No other operation or remedy can start on prod. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -42,7 +42,7 @@ type clusterPage struct {
 	Upgrades       []diagnose.Upgrade
 	ReleasesAsOf   string
 	Alerts         alertsPart
-	Remedies       []remedyRow
+	Remedies       remedies
 	Benchmarks     []benchmarkRow
 	BenchmarkTypes []string
 	Operations     []operationRow

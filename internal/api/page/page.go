@@ -80,10 +80,10 @@ type Options struct {
 	Alerts       Alerts       // that Alertmanager has sent
 	Alertmanager Alertmanager // to query; nil for none
 
-	Archive    store.Archive                          // history that is no longer in memory; nil for none
-	Benchmarks func(cluster string) []jobs.Run        // the last ones, newest first
-	Operations func(cluster string) []ops.Job         // likewise
-	Remedies   func(cluster string) []remedy.Proposal // of the remediation policies
+	Archive    store.Archive                      // history that is no longer in memory; nil for none
+	Benchmarks func(cluster string) []jobs.Run    // the last ones, newest first
+	Operations func(cluster string) []ops.Job     // likewise
+	Remedies   func(cluster string) remedy.Report // of the remediation policies
 	// Metrics reports whether the user may read /metrics.
 	Metrics func(r *http.Request) bool
 	// MayChange reports whether the user may start and cancel benchmarks and operations.
@@ -264,7 +264,7 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clu
 	model.Alerts = p.alerts.of(name, now)
 	model.MayChange = p.MayChange(r, name)
 	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
-	model.Remedies = remedyRows(p.Remedies(name), now)
+	model.Remedies = remediesOf(p.Remedies(name), now)
 	model.Operations = operationRows(p.Operations(name), now)
 	return model
 }

@@ -1,0 +1,108 @@
+package remedy
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
+)
+
+const (
+	day = 24 * time.Hour
+	// clockSkew is how far the clocks of two hosts may differ.
+	clockSkew = time.Minute
+)
+
+// limits returns what holds a remedy back although the cluster could take it: the hours of the
+// policy, the lock, and the remedies before it.
+func limits(c *Case) []obstacle {
+	var list []obstacle
+	if hours := c.Policy.Hours; !hours.Contains(c.Now) {
+		list = append(list, obstacle{fmt.Sprintf("it is %s, outside the hours of the policy, %s", c.Now.Format("15:04"), hours), hours.Next(c.Now)})
+	}
+	list = append(list, locked(c)...)
+
+	// A policy that only plans needs no login, and has no budget.
+	if !c.Policy.Acts() {
+		return list
+	}
+	switch {
+	case c.Record.Err != nil:
+		return append(list, obstacle{why: "the last remedies and the lock cannot be read: " + c.Record.Err.Error()})
+	case !c.Record.Read:
+		return append(list, obstacle{why: "the last remedies and the lock have not been read yet"})
+	case c.Now.Before(c.retry.until):
+		list = append(list, c.retry)
+	}
+	return slices.Concat(list, cooldown(c), dailyLimit(c), failedTooOften(c))
+}
+
+func locked(c *Case) []obstacle {
+	if c.Record.Busy {
+		return []obstacle{{why: "an operation of this etcd-monitor is running"}}
+	}
+
+	var list []obstacle
+	for _, holder := range c.Record.Holders {
+		why := "another operation holds the lock: " + holder.String()
+		if leftBehind(holder, c.Now) {
+			why += "; if it has crashed, release the lock with `" + c.unlockCommand(c.View.Verdict.Cluster) + "`"
+		}
+		list = append(list, obstacle{why: why})
+	}
+	return list
+}
+
+// cooldown returns the pause after the last remedy of any policy. It begins when that has ended.
+func cooldown(c *Case) []obstacle {
+	if len(c.Record.Attempts) == 0 {
+		return nil
+	}
+	last := slices.MaxFunc(c.Record.Attempts, func(a, b ops.Attempt) int { return lastSign(a).Compare(lastSign(b)) })
+	at := lastSign(last)
+	until := at.Add(c.Cooldown)
+
+	switch {
+	case at.Sub(c.Now) > clockSkew:
+		return []obstacle{{fmt.Sprintf("the last remedy is recorded for %s, which is in the future: a clock was set back", timestamp(at)), until}}
+	case c.Now.Before(until):
+		return []obstacle{{fmt.Sprintf("the pause after the last remedy (%s) lasts until %s (cooldown: %s)", last.Policy, timestamp(until), c.Cooldown), until}}
+	}
+	return nil
+}
+
+// lastSign returns when an attempt has ended, or begun if that is not recorded.
+func lastSign(a ops.Attempt) time.Time {
+	if a.Ended.After(a.Begun) {
+		return a.Ended
+	}
+	return a.Begun
+}
+
+func dailyLimit(c *Case) []obstacle {
+	var today []time.Time
+	for _, a := range c.Record.Attempts {
+		if a.Policy == c.Policy.Name && c.Now.Sub(a.Begun) < day {
+			today = append(today, a.Begun)
+		}
+	}
+	if c.Policy.PerDay == 0 || len(today) < c.Policy.PerDay {
+		return nil
+	}
+
+	slices.SortFunc(today, time.Time.Compare)
+	until := today[len(today)-c.Policy.PerDay].Add(day)
+	why := fmt.Sprintf("the policy has acted %d times within 24 hours (max_per_day: %d), and may act again at %s", len(today), c.Policy.PerDay, timestamp(until))
+	return []obstacle{{why, until}}
+}
+
+func failedTooOften(c *Case) []obstacle {
+	if !c.Record.stopped(c.Policy.Name) {
+		return nil
+	}
+	reset := "etcd-monitor remedies reset" + c.flags(c.View.Verdict.Cluster)
+	return []obstacle{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then let it act again with `%s`", ops.MaxFailures, reset)}}
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
