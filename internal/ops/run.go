@@ -161,6 +161,28 @@ func (r *runner) steps(ctx context.Context, p Plan) error {
 		if s.Action == AddLearner {
 			added = r.result.Steps[len(r.result.Steps)-1].Step
 		}
+		if s.Action == PromoteMember && i < len(p.Steps)-1 {
+			if err := r.compareAgain(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// compareAgain repeats the comparison if the data of the members differ. With a new voting member,
+// a majority needs its hash, too.
+func (r *runner) compareAgain(ctx context.Context) error {
+	f, err := r.until(ctx, r.patience.Check, func(f *Facts) error {
+		return still(f.disputed() && len(f.well()) < f.voters(), "not all voting members can be compared")
+	})
+	if ctx.Err() != nil {
+		return err
+	}
+
+	// If a member is still missing, the next step says whether that matters.
+	if f.disputed() {
+		r.hands.compare(ctx, &f)
 	}
 	return nil
 }
