@@ -93,6 +93,8 @@ func (f Fuse) blown(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 		case !f.Alarm:
 		case alarm.Member == cluster.NoMember:
 			return fmt.Errorf("alarm %s", alarm.Type)
+		case alarm.Type == cluster.NoSpace:
+			return fmt.Errorf("alarm %s on member %s: the cluster rejects writes until you run `etcd-monitor ctl repair nospace` for it", alarm.Type, member)
 		default:
 			return fmt.Errorf("alarm %s on member %s", alarm.Type, member)
 		}

@@ -116,6 +116,11 @@ var reasonWording = map[Reason]wording{
 		text:   "A proxy answers, such as etcd's grpc-proxy or a load balancer, so members behind it can fail unnoticed.",
 		advice: "Set endpoints (--endpoints) to the client URLs of the members themselves.",
 	},
+	ReasonNoSpace: {
+		text:    "A database is too full for the write probe, so the latency of writes is not measured.",
+		advice:  "Make room: `etcd-monitor diagnose` says how.",
+		summary: "writes",
+	},
 	ReasonNotEtcd: {
 		text:   "The server only imitates etcd, as kine does, so there is no quorum, member or alarm to check.",
 		advice: "Monitor the database behind that server instead.",

@@ -63,6 +63,7 @@ func (m *monitor) run(ctx context.Context, w Watch) {
 	if w.Probe.Enabled {
 		o := probeOptions(w, m.size)
 		o.Delay = turn
+		o.Hold = m.holdWrites(first.Add(2 * w.MetricsInterval))
 		m.observer.Probe(ctx, &wg, o, m)
 	}
 	if cfg, _ := m.settings(); w.Digest && !cfg.NoMemberMetrics {

@@ -41,6 +41,9 @@ type ProbeOptions struct {
 	// Key is the key that the write probe writes, under a lease. No other key is
 	// touched.
 	Key string
+	// Hold, if set, is called before each write, which is left out if held is true. Unless why is
+	// nil, that is reported as a blind spot.
+	Hold func() (held bool, why *cluster.Failure)
 	// Delay is the time before the first sample.
 	Delay time.Duration
 	// ConfiguredOnly skips members that have no configured endpoint. It is for
@@ -126,11 +129,24 @@ func (p *prober) begin() bool {
 	p.pause = p.slot / time.Duration(len(p.turn))
 	// A write costs the whole cluster a proposal, so there are Samples writes per
 	// interval in total, spread over the members, not per member.
-	if p.o.Write {
+	if p.o.Write && !p.held() {
 		p.write = p.turn[p.turns%len(p.turn)]
 	}
 	p.turns++
 	return true
+}
+
+// held reports whether the write of this turn is left out, and notes why.
+func (p *prober) held() bool {
+	if p.o.Hold == nil {
+		return false
+	}
+
+	held, why := p.o.Hold()
+	if why != nil {
+		p.noteWrite(OpWrite, why)
+	}
+	return held
 }
 
 // targets returns one endpoint for each member that has ever answered.

@@ -61,6 +61,8 @@ type held interface {
 	// still returns an error if we no longer hold the lock.
 	still(context.Context) error
 	release(context.Context) error
+	// left describes the notes of the operation that remain after the release, and how to delete them.
+	left(context.Context) ([]string, error)
 }
 
 // deed implements an action.
@@ -95,7 +97,12 @@ var deeds = map[Action]deed{
 		left:  freeing,
 	},
 	Disarm: {
-		check:    func(f *Facts, s *Step) error { return f.room(s.repair) },
+		check: func(f *Facts, s *Step) error {
+			if s.earlier != nil {
+				return f.roomMade(s.earlier)
+			}
+			return f.room(s.repair)
+		},
 		needless: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
 		do:       disarmAll,
 		left:     func(f *Facts, _ *Step) error { return still(f.NoSpace(), "the alarm NOSPACE is still raised") },

@@ -10,7 +10,6 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
@@ -130,9 +129,10 @@ func newest(texts []string) (list []Attempt, err error) {
 	return list, nil
 }
 
-// later reports whether a was recorded after b. Each attempt is recorded twice.
+// later reports whether a was recorded after b. An attempt is recorded at its beginning and at its
+// end, and once more if it turns out to have failed after all.
 func later(a, b Attempt) bool {
-	return a.Begun.After(b.Begun) || a.Begun.Equal(b.Begun) && b.Open()
+	return a.Begun.After(b.Begun) || a.Begun.Equal(b.Begun) && (b.Open() || a.Ended.After(b.Ended))
 }
 
 // remember implements hands.
@@ -143,19 +143,12 @@ func (c *Cluster) remember(ctx context.Context, list []Attempt) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
-	keep := ""
-	err = c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {
-		_, err := conn.Txn(ctx).Then(clientv3.OpPut(attemptsKey, string(text))).Commit()
-		return err
-	})
-	if errors.Is(err, rpctypes.ErrNoSpace) {
-		keep = attemptsRole + string(text)
-		err = c.insist(ctx, addRole(keep))
-	}
+	role := attemptsRole + string(text)
+	inRole, err := c.keep(ctx, putKey(attemptsKey, string(text)), role)
 	if err != nil {
 		return err
 	}
 	return c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {
-		return dropRoles(ctx, conn, func(name string) bool { return strings.HasPrefix(name, attemptsRole) && name != keep })
+		return dropRoles(ctx, conn, func(name string) bool { return strings.HasPrefix(name, attemptsRole) && (!inRole || name != role) })
 	})
 }

@@ -57,6 +57,7 @@ type Cluster struct {
 	last       Facts
 	kubernetes cluster.Opt[bool]
 	names      map[cluster.ID]string // see given
+	stale      []cluster.ID          // see staleNames
 	compared   *Comparison           // the last one; nil before the first
 }
 

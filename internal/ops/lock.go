@@ -97,12 +97,9 @@ func (c *Cluster) lock(ctx context.Context, operation string) (held, error) {
 		return nil, c.unreadable(err)
 	}
 
-	err = c.insist(ctx, l.put)
+	_, err = c.keep(ctx, l.put, lockRole+l.text)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // so there is no lock to release
 		return nil, errNeedsRoot
-	}
-	if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
-		err = c.insist(ctx, addRole(lockRole+l.text))
 	}
 	if err == nil {
 		err = l.still(ctx)
@@ -151,6 +148,20 @@ func (l *lock) release(ctx context.Context) error {
 	return nil
 }
 
+// left implements held.
+func (l *lock) left(ctx context.Context) ([]string, error) {
+	all, err := l.c.holders(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	left := l.c.staleNames(ctx)
+	if slices.Contains(all, l.text) {
+		left = append(left, "the lock of this operation remains: release it with "+l.c.quoted("unlock"))
+	}
+	return left, nil
+}
+
 // holders returns the text of all locks in the cluster. There may briefly be more
 // than one, until the operation that came second has removed its own.
 func (c *Cluster) holders(ctx context.Context) ([]string, error) {
@@ -160,7 +171,7 @@ func (c *Cluster) holders(ctx context.Context) ([]string, error) {
 // unlock removes the lock with that text, whether it is a key or a role.
 func (c *Cluster) unlock(ctx context.Context, text string) error {
 	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		if err := dropKey(ctx, conn, lockKey, text); err != nil {
+		if err := c.dropKey(ctx, conn, lockKey, text); err != nil {
 			return err
 		}
 		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text }); err != nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
@@ -33,7 +33,7 @@ func (c *Cluster) removeMember(ctx context.Context, id cluster.ID) error {
 		return err
 	})
 	if err == nil || errors.Is(err, rpctypes.ErrMemberNotFound) { // removed by an earlier attempt whose response was lost
-		c.name(ctx, id, "")
+		c.forgetName(ctx, id)
 		return nil
 	}
 	return unsteady(err)
@@ -74,7 +74,7 @@ func (c *Cluster) promote(ctx context.Context, id cluster.ID) error {
 		})
 		switch {
 		case err == nil, errors.Is(err, rpctypes.ErrMemberNotLearner): // promoted by an earlier attempt whose response was lost
-			c.name(ctx, id, "")
+			c.forgetName(ctx, id)
 			return nil
 		case !errors.Is(err, rpctypes.ErrMemberLearnerNotReady) || !etcd.Sleep(ctx, lookPause):
 			return err
@@ -89,20 +89,63 @@ func (c *Cluster) updateMember(ctx context.Context, id cluster.ID, peerURLs []st
 	})
 }
 
-// name stores the name with which a member was added, or forgets it if it is empty. An
-// error is ignored, for example without space: the member can still be called by its ID.
+// nameRole returns how the role begins that has the name of a member, if no key can be written.
+func nameRole(id cluster.ID) string { return "etcd-monitor-member " + id.String() + " " }
+
+// name stores the name with which a member was added. An error is ignored, because the member can
+// still be called by its ID.
 func (c *Cluster) name(ctx context.Context, id cluster.ID, name string) {
-	op := clientv3.OpPut(namePrefix+id.String(), name)
-	if name == "" {
-		op = clientv3.OpDelete(namePrefix + id.String())
-	}
-	_ = c.within(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		_, err := conn.Txn(ctx).Then(op).Commit()
-		return err
-	})
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, _ = c.keep(ctx, putKey(namePrefix+id.String(), name), nameRole(id)+name)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.names[id] = name
+}
+
+// forgetName deletes the name with which a member was added. If that fails, staleNames tries again.
+func (c *Cluster) forgetName(ctx context.Context, id cluster.ID) {
+	err := c.dropName(ctx, id)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.names[id] = ""
+	if err != nil {
+		c.stale = append(c.stale, id)
+	}
+}
+
+func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
+	return c.within(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		if err := dropRoles(ctx, conn, func(role string) bool { return strings.HasPrefix(role, nameRole(id)) }); err != nil {
+			return err
+		}
+		_, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(namePrefix + id.String())})
+		return err
+	})
+}
+
+// staleNames deletes the names that forgetName could not, and describes those that may remain.
+// Under the alarm CORRUPT no key can be deleted, which must not make its cure fail.
+func (c *Cluster) staleNames(ctx context.Context) (left []string) {
+	c.mu.Lock()
+	stale := c.stale
+	c.mu.Unlock()
+
+	var remain []cluster.ID
+	for _, id := range stale {
+		if err := c.dropName(ctx, id); err != nil && !errors.Is(err, rpctypes.ErrCorrupt) {
+			remain = append(remain, id)
+			left = append(left, fmt.Sprintf("the name of member %s could not be deleted (%v): delete it with %s, or if it is a role, look for it with %s",
+				id, err, c.quoted("del "+namePrefix+id.String()), c.quoted("role list")))
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stale = remain
+	return left
 }
 
 // given returns the names with which the members were added that have never started. A
@@ -129,6 +172,16 @@ func (c *Cluster) readName(ctx context.Context, id cluster.ID) (name string) {
 		resp, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(namePrefix + id.String())})
 		for _, kv := range resp.GetKvs() {
 			name = string(kv.GetValue())
+		}
+		if err != nil || name != "" {
+			return err
+		}
+
+		roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
+		for _, role := range roles.GetRoles() {
+			if given, ours := strings.CutPrefix(role, nameRole(id)); ours {
+				name = given
+			}
 		}
 		return err
 	})

@@ -3,6 +3,7 @@ package ops
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,6 +162,29 @@ func (f *Facts) room(r RepairNoSpace) error {
 		d := survey.Databases[i]
 		return finalError{fmt.Errorf("the quota of %s is not known: set db_quota_bytes in the configuration of the cluster. %s. If that is well below its --quota-backend-bytes (by default %s), run %s",
 			d.Label, d.Usage(), cluster.Bytes(cluster.DefaultQuota), f.quoted("alarm disarm"))}
+	}
+	return nil
+}
+
+// roomMade returns an error unless the files have shrunk so much since the earlier facts that an
+// alarm NOSPACE which was raised in between can be disarmed. The alarm shows that a file was at its
+// quota. So the earlier size stands in for a quota that is unknown, and for that of a member which
+// has raised the alarm, whatever the configuration says.
+func (f *Facts) roomMade(earlier *Facts) error {
+	survey := f.survey()
+	if len(survey.Unknown) > 0 {
+		return fmt.Errorf("the size of the database of %s is not known", survey.Unknown[0].Label)
+	}
+
+	for _, d := range survey.Databases {
+		var was int64 // If it is unknown, no file is smaller.
+		if m := earlier.Member(d.ID); m != nil {
+			was = m.DBSize().Or(0)
+		}
+		mustShrink := d.Quota == 0 || d.Alarms[cluster.NoSpace]
+		if d.Full() || mustShrink && d.Size > space.Full*float64(was) {
+			return errors.New(d.Usage())
+		}
 	}
 	return nil
 }

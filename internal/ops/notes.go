@@ -17,7 +17,9 @@ import (
 
 // Operations keep short texts in the cluster itself: in a key as long as etcd accepts writes.
 // Under the alarms NOSPACE and CORRUPT it accepts none, but every version still allows reads, logins
-// and changes to roles. A text is then in the name of a role that is assigned to no user.
+// and changes to roles. A text is then in the name of a role that is assigned to no user. So it is
+// near the quota, where a key would raise NOSPACE. Roles are not used all the time, because each
+// change of them makes clients with a JWT log in again.
 //
 // Under CORRUPT, a key cannot even be deleted. A role with the hash of its text then marks it as
 // void, until the key can be deleted.
@@ -26,6 +28,34 @@ const voidRole = "etcd-monitor-void "
 // void returns the name of the role that marks a key with this text as deleted.
 func void(key, text string) string {
 	return fmt.Sprintf("%s%s %x", voidRole, key, sha256.Sum256([]byte(text)))
+}
+
+// tight reports whether a write may raise the alarm NOSPACE, according to the last look.
+func (c *Cluster) tight() bool {
+	c.mu.Lock()
+	f := c.last
+	c.mu.Unlock()
+	return f.survey().Tight()
+}
+
+// keep stores a note: with put if the cluster has space for a key, otherwise as that role. It
+// reports whether it is the role.
+func (c *Cluster) keep(ctx context.Context, put func(context.Context, *etcd.Conn) error, role string) (inRole bool, err error) {
+	if !c.tight() {
+		err = c.insist(ctx, put)
+		if !errors.Is(err, rpctypes.ErrNoSpace) && !errors.Is(err, rpctypes.ErrCorrupt) {
+			return false, err
+		}
+	}
+	return true, c.insist(ctx, addRole(role))
+}
+
+// putKey returns a call that writes a key.
+func putKey(key, text string) func(context.Context, *etcd.Conn) error {
+	return func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Txn(ctx).Then(clientv3.OpPut(key, text)).Commit()
+		return err
+	}
 }
 
 // notes returns the texts in a key, and in the names of the roles that begin with role.
@@ -53,7 +83,19 @@ func (c *Cluster) notes(ctx context.Context, key, role string) (texts []string, 
 }
 
 // dropKey deletes a key if it has that text, or marks it as void if etcd does not allow that.
-func dropKey(ctx context.Context, conn *etcd.Conn, key, text string) error {
+func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string) error {
+	// Older releases check the quota for every transaction, even if it only deletes.
+	if c.tight() {
+		kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+		if err != nil || len(kv.GetKvs()) == 0 || string(kv.GetKvs()[0].GetValue()) != text {
+			return err
+		}
+		if _, err = conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(key)}); errors.Is(err, rpctypes.ErrCorrupt) {
+			return addRole(void(key, text))(ctx, conn)
+		}
+		return err
+	}
+
 	same := clientv3.Compare(clientv3.Value(key), "=", text)
 	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
 	if !errors.Is(err, rpctypes.ErrCorrupt) {

@@ -63,6 +63,7 @@ type Step struct {
 	unseen   bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
 	before   int64           // for Defrag, size of the database file; for Compact, space in use; in bytes
 	repair   RepairNoSpace   // for Disarm, to advise how to repeat it
+	earlier  *Facts          // for Disarm of an alarm that was raised during the operation: the facts before it
 	calm     int             // consecutive checks without a change
 }
 

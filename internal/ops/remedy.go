@@ -52,6 +52,24 @@ func (r *Remedy) carryOut(ctx context.Context, h hands, steps func() error) erro
 	return err
 }
 
+// retract records a failure of the remedy that has shown only after its lock was released. It leaves
+// the record alone unless its last attempt is this one, which began after started.
+func (r *Remedy) retract(ctx context.Context, h hands, started time.Time, failure error) error {
+	past, err := h.attempts(ctx)
+	if n := len(past); err == nil && n > 0 {
+		attempt := &past[n-1]
+		if attempt.Policy != r.Policy || attempt.Begun.Before(started) || !attempt.Helped {
+			return nil
+		}
+		attempt.Ended, attempt.Helped, attempt.Failure = recordTime(), false, FailureOf(failure)
+		err = h.remember(ctx, past)
+	}
+	if err != nil {
+		return fmt.Errorf("record that the remedy has failed: %w", err)
+	}
+	return nil
+}
+
 // recordTime returns the time as the record has it. It is rounded up, so that no pause is too short.
 func recordTime() time.Time {
 	return time.Now().UTC().Add(time.Millisecond).Truncate(time.Millisecond)

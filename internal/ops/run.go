@@ -74,6 +74,7 @@ func (r Refused) Error() string {
 type runner struct {
 	hands     hands
 	operation Operation
+	before    Facts // from before the lock, which is the first write
 	lock      held
 	patience  Patience
 	note      func(Result) // called after every change; may be nil
@@ -86,27 +87,35 @@ func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	r.operation = o
 	r.result = Result{Operation: p.Operation, Cluster: p.Cluster, State: Running, Started: time.Now().UTC(), Steps: []StepResult{}}
 	r.notify()
-	err := r.locked(ctx, o, p)
-	if err != nil {
-		err = r.halted(ctx, p, err)
+
+	var err error
+	if r.before, err = r.hands.look(ctx); err == nil {
+		err = r.verified(ctx, o, p)
 	}
+
 	r.result.Took = time.Since(r.result.Started).Seconds()
 	switch {
 	case err == nil:
 		r.result.State = Done
 	case errors.Is(err, context.Canceled):
-		r.result.State, r.result.Error = Cancelled, "cancelled; completed steps were not undone"
-		if at, ok := errors.AsType[haltedError](err); ok {
-			r.result.Error += ". " + at.where
-		}
-		if kept, ok := errors.AsType[keptError](err); ok {
-			r.result.Error += "; " + kept.Error()
-		}
+		r.result.State, r.result.Error = Cancelled, cancellation(err)
 	default:
 		r.result.State, r.result.Error = Failed, err.Error()
 	}
 	r.notify()
 	return r.result, err
+}
+
+// cancellation describes where a cancelled operation has stopped.
+func cancellation(err error) string {
+	text := "cancelled; completed steps were not undone"
+	if at, ok := errors.AsType[haltedError](err); ok {
+		text += ". " + at.where
+	}
+	if kept, ok := errors.AsType[keptError](err); ok {
+		text += "; " + kept.Error()
+	}
+	return text
 }
 
 func (r *runner) notify() {
@@ -115,6 +124,21 @@ func (r *runner) notify() {
 		current.Steps = slices.Clone(current.Steps)
 		r.note(current)
 	}
+}
+
+// verified carries out the plan under the lock, and then verifies that the cluster is no worse.
+func (r *runner) verified(ctx context.Context, o Operation, p Plan) error {
+	err := r.locked(ctx, o, p)
+	if err != nil {
+		err = r.halted(ctx, p, err)
+	}
+
+	succeeded := err == nil
+	err = r.verify(ctx, r.lock, err)
+	if remedy, ok := o.(Remedy); ok && succeeded && err != nil {
+		return errors.Join(err, remedy.retract(context.WithoutCancel(ctx), r.hands, r.result.Started, err))
+	}
+	return err
 }
 
 func (r *runner) locked(ctx context.Context, o Operation, p Plan) (err error) {
@@ -140,9 +164,19 @@ func (r *runner) locked(ctx context.Context, o Operation, p Plan) (err error) {
 		return Refused{now}
 	}
 	if remedy, ok := o.(Remedy); ok {
-		return remedy.carryOut(ctx, r.hands, func() error { return r.steps(ctx, p) })
+		// Others read the record at once, so it must not say for a while that the remedy has helped.
+		return remedy.carryOut(ctx, r.hands, func() error { return r.verify(ctx, nil, r.work(ctx, p)) })
 	}
-	return r.steps(ctx, p)
+	return r.work(ctx, p)
+}
+
+// work does the steps of a plan, and disarms an alarm NOSPACE that they have made needless.
+func (r *runner) work(ctx context.Context, p Plan) error {
+	err := r.steps(ctx, p)
+	if _, standing := errors.AsType[standingError](err); standing || errors.Is(err, errLost) {
+		return err
+	}
+	return errors.Join(err, r.disarmNew(ctx))
 }
 
 // steps does the steps of a plan in their order.

@@ -24,8 +24,9 @@ type scripted struct {
 	did    []string
 	before func(what string) error // may change the facts
 	locked bool
-	lost   bool // someone else has released the lock
-	stuck  bool // the lock cannot be released
+	lost   bool     // someone else has released the lock
+	stuck  bool     // the lock cannot be released
+	notes  []string // that remain after the release
 
 	past    []Attempt
 	unknown error // of reading them
@@ -64,6 +65,13 @@ func (s *scripted) release(context.Context) error {
 	}
 	s.locked = false
 	return nil
+}
+
+func (s *scripted) left(context.Context) ([]string, error) {
+	if s.locked {
+		return []string{"the lock remains"}, nil
+	}
+	return s.notes, nil
 }
 
 func (s *scripted) defragment(_ context.Context, id cluster.ID) error {
@@ -152,15 +160,14 @@ func TestRunHours(t *testing.T) {
 	}
 }
 
-// TestRunKeptLock: the result mentions a lock that remains, even after a
-// cancellation.
+// TestRunKeptLock: a lock that remains is a failure, even after a cancellation.
 func TestRunKeptLock(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	s := &scripted{facts: healthy(3), stuck: true, before: func(string) error { cancel(); return nil }}
 	r := runner{hands: s}
 	result, _ := r.run(ctx, Defragment{}, Defragment{}.Plan(s.facts))
-	if result.State != Cancelled || !strings.Contains(result.Error, "no quorum") {
+	if result.State != Failed || !strings.Contains(result.Error, "cancelled") || !strings.Contains(result.Error, "no quorum") {
 		t.Errorf("%s: %s", result.State, result.Error)
 	}
 }

@@ -14,6 +14,8 @@ const (
 	Full = 0.95
 	// ample is the fraction up to which it is not worth an outage, or the history, to shrink it.
 	ample = 0.5
+	// tiny is the size in bytes up to which a file is assumed to be below a quota that is unknown.
+	tiny = 1 << 20
 )
 
 // Database is that of a member which reports its size. Sizes are in bytes.
@@ -63,6 +65,14 @@ func Of(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota) Survey {
 func (s Survey) Ample() bool {
 	tight := slices.ContainsFunc(s.Databases, func(d Database) bool { return !d.Ample() })
 	return len(s.Databases) > 0 && len(s.Unknown) == 0 && !tight
+}
+
+// Tight reports whether a small write may raise the alarm NOSPACE: a file is near its quota, or
+// that cannot be ruled out. etcd checks the quota only before a write, so a file can be beyond it
+// without an alarm.
+func (s Survey) Tight() bool {
+	tight := func(d Database) bool { return d.Full() || d.Quota == 0 && d.Size > tiny }
+	return len(s.Unknown) > 0 || slices.ContainsFunc(s.Databases, tight)
 }
 
 // Data returns how many bytes the keys and their history take at most. All members store the

@@ -1,0 +1,163 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+func without(id cluster.ID) change {
+	return func(f *Facts) {
+		f.Members = slices.DeleteFunc(f.Members, func(m cluster.Member) bool { return m.ID == id })
+	}
+}
+
+func TestHarms(t *testing.T) {
+	defragmented := []StepResult{{Step: Step{Action: Defrag, member: 3}}}
+	removed := []StepResult{{Step: Step{Action: RemoveMember, member: 3}}}
+	well := healthy(3)
+	alarm := func(kind string) change {
+		return func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Member: 9, Type: kind}} }
+	}
+	ends := func(changes ...change) aftermath {
+		return aftermath{before: well, after: healthy(3, changes...), steps: defragmented}
+	}
+
+	for name, c := range map[string]struct {
+		aftermath
+		want []string // a part of each harm
+	}{
+		"unchanged":           {ends(), nil},
+		"another leader":      {ends(func(f *Facts) { f.Leader.Leader = 2 }), nil},
+		"no leader":           {ends(func(f *Facts) { f.Leader.Leader = 0 }), []string{"no leader is known: see `ctl endpoint status`"}},
+		"quorum lost":         {ends(down(2), down(3), func(f *Facts) { f.HasQuorum.V = false }), []string{"lost its quorum", "m2 was healthy", "m3 was healthy"}},
+		"quorum unknown":      {ends(func(f *Facts) { f.HasQuorum = cluster.Opt[bool]{} }), []string{"unknown whether the cluster has a quorum"}},
+		"nothing answers":     {aftermath{before: well, steps: defragmented}, []string{"no member answers"}},
+		"split brain":         {ends(func(f *Facts) { f.SplitBrain.Leaders = cluster.Known(true) }), []string{"different leaders"}},
+		"NOSPACE":             {ends(full), []string{"NOSPACE was raised, and the cluster rejects writes: run `ctl repair nospace`"}},
+		"CORRUPT":             {ends(corrupt), []string{"`ctl repair corrupt`"}},
+		"an alarm of nobody":  {ends(alarm("NEW")), []string{"NEW was raised"}},
+		"an alarm spreads":    {aftermath{before: healthy(3, alarm("NOSPACE")), after: healthy(3, full), steps: defragmented}, nil},
+		"a second alarm":      {aftermath{before: healthy(3, corrupt), after: healthy(3, corrupt, alarm("NOSPACE")), steps: defragmented}, []string{"NOSPACE"}},
+		"an alarm ends":       {aftermath{before: healthy(3, full), after: well, steps: defragmented}, nil},
+		"a member is down":    {ends(down(3)), []string{"m3 was healthy, and now it does not answer"}},
+		"a member is unknown": {ends(func(f *Facts) { f.Member(2).Confirmed = cluster.Opt[bool]{} }), []string{"m2 was healthy, and now it is unknown"}},
+		"it was down before":  {aftermath{before: healthy(3, down(3)), after: healthy(3, down(3)), steps: defragmented}, nil},
+		"a member is gone":    {ends(without(3)), []string{"m3 is no longer in the member list"}},
+		"we removed it":       {aftermath{before: well, after: healthy(3, without(3)), steps: removed}, nil},
+		"we removed another":  {aftermath{before: well, after: healthy(3, without(3), down(2)), steps: removed}, []string{"m2 was healthy"}},
+		"its removal failed":  {aftermath{before: well, after: healthy(3, down(3)), steps: removed}, []string{"m3 was healthy"}},
+		"no step, a failure":  {aftermath{before: well, after: healthy(3, down(3))}, nil},
+		"no step, an alarm":   {aftermath{before: well, after: healthy(3, full)}, []string{"NOSPACE"}},
+		"a note remains":      {aftermath{before: well, after: well, notes: []string{"the lock remains"}}, []string{"the lock remains"}},
+		"notes are unknown":   {aftermath{before: well, after: well, unread: errors.New("timeout")}, []string{"whether the lock is gone (timeout)"}},
+	} {
+		got := c.harms()
+		if !slices.EqualFunc(got, c.want, func(h harm, part string) bool { return strings.Contains(h.text, part) }) {
+			t.Errorf("%s: %v, want %q", name, got, c.want)
+		}
+	}
+}
+
+// electing is a cluster that has no leader in the first looks after its lock was released.
+type electing struct {
+	*scripted
+
+	looks int
+}
+
+func (e *electing) look(ctx context.Context) (Facts, error) {
+	f, err := e.scripted.look(ctx)
+	if len(e.did) > 0 && !e.locked && e.looks > 0 {
+		e.looks--
+		f.Leader.Leader = 0
+	}
+	return f, err
+}
+
+func TestElectionAtTheEnd(t *testing.T) {
+	e := &electing{&scripted{facts: healthy(3)}, 2}
+	r := runner{hands: e, patience: Patience{Check: time.Minute}}
+	o := HandOver{"m2"}
+	if _, err := r.run(t.Context(), o, o.Plan(e.facts)); err != nil || e.looks > 0 {
+		t.Errorf("%v, with %d looks to go", err, e.looks)
+	}
+}
+
+// TestWorseIsFailed: whatever else has happened, the result and the record of a remedy say so.
+func TestWorseIsFailed(t *testing.T) {
+	for name, c := range map[string]struct {
+		during func(s *scripted, cancel func())
+		want   string
+	}{
+		"all steps are done":  {func(s *scripted, _ func()) { down(3)(&s.facts) }, "m3 was healthy"},
+		"cancelled":           {func(s *scripted, cancel func()) { full(&s.facts); cancel() }, "`ctl repair nospace`. Before that: cancelled"},
+		"after the release":   {func(s *scripted, _ func()) { s.notes = []string{"a name remains"} }, "a name remains"},
+		"the lock stays, too": {func(s *scripted, _ func()) { down(3)(&s.facts); s.stuck = true }, "m3 was healthy"},
+	} {
+		plain := Defragment{Members: []string{"m2"}}
+		if name == "cancelled" {
+			plain.Members = nil
+		}
+		remedy := Remedy{
+			Operation: plain, Policy: "x",
+			Wanted: func(context.Context, []Attempt) error { return nil }, Helped: func(context.Context) error { return nil },
+		}
+
+		for _, o := range []Operation{plain, remedy} {
+			ctx, cancel := context.WithCancel(t.Context())
+			s := &scripted{facts: healthy(3)}
+			s.before = func(what string) error {
+				if what == "defragment 2" {
+					c.during(s, cancel)
+				}
+				return nil
+			}
+
+			r := runner{hands: s}
+			result, err := r.run(ctx, o, o.Plan(s.facts))
+			cancel()
+			if err == nil || errors.Is(err, context.Canceled) || result.State != Failed || !strings.Contains(result.Error, c.want) {
+				t.Errorf("%s, %T: %s: %v", name, o, result.State, err)
+			}
+			if _, recorded := o.(Remedy); recorded && (s.past[0].Helped || !strings.Contains(s.past[0].Failure, c.want)) {
+				t.Errorf("%s: recorded %+v", name, s.past)
+			}
+		}
+	}
+}
+
+// TestRoomMade: the files had 300 MiB when the alarm was raised.
+func TestRoomMade(t *testing.T) {
+	sizes := func(mib ...int64) change {
+		return func(f *Facts) {
+			for i, size := range mib {
+				f.Members[i].Status.DBSize.V = size << 20
+			}
+		}
+	}
+	alarmed := func(f *Facts) { f.Members[0].Alarms = map[string]bool{"NOSPACE": true} }
+	unknown := func(f *Facts) { clear(f.Quotas) }
+
+	earlier := healthy(3)
+	for name, c := range map[string]struct {
+		now  Facts
+		want bool
+	}{
+		"its file has shrunk":        {healthy(3, alarmed, sizes(200)), true},
+		"only others have":           {healthy(3, alarmed, sizes(300, 200, 200)), false},
+		"another one is full":        {healthy(3, alarmed, sizes(200, 399)), false},
+		"no quota, all have shrunk":  {healthy(3, alarmed, unknown, sizes(200, 200, 200)), true},
+		"no quota, one has not":      {healthy(3, alarmed, unknown, sizes(200, 200)), false},
+		"a member cannot be reached": {healthy(3, alarmed, sizes(200), down(3), func(f *Facts) { f.Member(3).Unreached = true }), false},
+	} {
+		if err := c.now.roomMade(&earlier); (err == nil) != c.want {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
