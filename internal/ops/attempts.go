@@ -72,19 +72,26 @@ func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, e
 	defer c.Close()
 
 	c.last = Facts{Verdict: c.observer.Observe(ctx).Verdict} // Nobody else has this Cluster.
-	if r.Attempts, err = c.attempts(ctx); err != nil {
-		if errors.Is(err, rpctypes.ErrPermissionDenied) {
-			err = errNeedsRoot
-		}
+	r, err = readRecord(ctx, c.attempts, c.Holders)
+	if errors.Is(err, rpctypes.ErrPermissionDenied) {
+		err = errNeedsRoot
+	}
+	return r, err
+}
+
+// readRecord reads the two parts of a record so that they fit together.
+func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, error), holders func(context.Context) ([]Holder, error)) (r Record, err error) {
+	if r.Attempts, err = attempts(ctx); err != nil {
 		return Record{}, err
 	}
-	if r.Holders, err = c.Holders(ctx); err != nil {
+	if r.Holders, err = holders(ctx); err != nil {
 		return Record{}, err
 	}
 
-	// A remedy that has ended between the two reads would look as if it had been killed.
-	if n := len(r.Attempts); n > 0 && r.Attempts[n-1].Open() && len(r.Holders) == 0 {
-		r.Attempts, err = c.attempts(ctx)
+	// A remedy that has ended between the two reads would look as if it had been killed, whether
+	// the lock is free by then or has passed to another operation.
+	if n := len(r.Attempts); n > 0 && r.Attempts[n-1].Open() {
+		r.Attempts, err = attempts(ctx)
 	}
 	return r, err
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // Remedy is an operation that nobody watches, or that was only approved. It is recorded in the
@@ -34,7 +36,7 @@ func (r *Remedy) carryOut(ctx context.Context, h hands, steps func() error) erro
 		return err
 	}
 
-	host, _ := os.Hostname() // it is only shown
+	host, _ := os.Hostname() // If it is unknown, the lock has none either.
 	past = WithAttempt(past, Attempt{Policy: r.Policy, Begun: recordTime(), By: r.By, Host: host})
 	if err := h.remember(ctx, past); err != nil {
 		return fmt.Errorf("record the remedy: %w", err)
@@ -69,6 +71,10 @@ func (r *Remedy) retract(ctx context.Context, h hands, started time.Time, failur
 	}
 	return nil
 }
+
+// CanLead reports whether a member is a healthy voter, to which the leadership can be moved unless
+// the state of the whole cluster forbids that.
+func CanLead(m *cluster.Member) bool { return !m.Learner && trouble(m) == "" }
 
 // recordTime returns the time as the record has it. It is rounded up, so that no pause is too short.
 func recordTime() time.Time {

@@ -111,8 +111,9 @@ func (w *Watcher) start(ctx context.Context, login config.Cluster, r *run) (ops.
 	}
 
 	w.mu.Lock()
-	defer w.mu.Unlock()
 	r.job = job.ID
+	w.mu.Unlock()
+	background.Wake(w.changed) // A reload may have forbidden it before it had a job to stop.
 	return job, nil
 }
 
@@ -133,7 +134,10 @@ func (w *Watcher) confirm(ctx context.Context, p *Proposal, record Record) (flee
 	}
 
 	again, there := Decide(Case{View: view, Policy: policy, Since: p.Since, Now: time.Now(), Record: record, Settings: s})
+	_, holds := evaluate(&view, policy)
 	switch {
+	case !holds.OK:
+		return view, unwantedError{errors.New("the conditions of the policy cannot be measured now")}
 	case !there:
 		return view, unwantedError{errors.New("the problem is over")}
 	case len(again.Held) > 0:

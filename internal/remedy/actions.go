@@ -53,7 +53,7 @@ const muchFaster = 4
 
 // faster returns the healthy follower with the fastest disk, if it is much faster than that
 // of the leader.
-func faster(view *fleet.View, f *ops.Facts) cluster.ID {
+func faster(view *fleet.View, _ *ops.Facts) cluster.ID {
 	leader, best := view.Verdict.Leader.Leader, nobody
 	slow, measured := view.Disks[leader].WALFsync.Get()
 	if !measured {
@@ -67,7 +67,7 @@ func faster(view *fleet.View, f *ops.Facts) cluster.ID {
 		if m.ID == leader || !known || disk > slow/muchFaster || best != nobody && disk >= fastest {
 			continue
 		}
-		if allowed(ops.HandOver{To: m.ID.String()}, f) {
+		if ops.CanLead(m) {
 			best, fastest = m.ID, disk
 		}
 	}

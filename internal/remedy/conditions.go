@@ -6,6 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
 // Conditions reports whether the conditions of a policy hold now, and returns the figures
@@ -37,7 +38,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 
 // triggered reports whether the cluster has the problem of a trigger, apart from the figures.
 func triggered(view *fleet.View, trigger string) cluster.Opt[bool] {
-	f := factsOf(view, view.Verdict.Start)
+	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs more.
 	found := problems[trigger](view, &f) != nobody
 
 	// Any member reports the alarms of all. The other triggers compare members with each other.

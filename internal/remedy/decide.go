@@ -62,10 +62,14 @@ type Proposal struct {
 // Decide returns what the policy would do. It returns false if the conditions do not hold,
 // or not for long enough, and if there is nothing to do.
 func Decide(c Case) (Proposal, bool) {
-	figures, there := Conditions(&c.View, c.Policy)
-	if !there || c.Since.IsZero() || c.Now.Sub(c.Since) < c.Policy.When.For {
+	if c.Since.IsZero() || c.Now.Sub(c.Since) < c.Policy.When.For {
 		return Proposal{}, false
 	}
+	figures, there := Conditions(&c.View, c.Policy)
+	if !there {
+		return Proposal{}, false
+	}
+
 	f := factsOf(&c.View, c.Now)
 	action := actions[c.Policy.Action]
 	member := problems[c.Policy.Trigger](&c.View, &f)
@@ -82,21 +86,25 @@ func Decide(c Case) (Proposal, bool) {
 		Cluster: c.View.Verdict.Cluster, Policy: c.Policy, Since: c.Since, Figures: figures, Plan: plan,
 		Command: action.command(&c, member), Unchecked: unchecked(&c), operation: operation,
 	}
-	p.holdBack(slices.Concat(guards(&c, &f, action, plan), limits(&c)))
+	p.holdBack(slices.Concat(guards(&c, &f, action, plan), limits(&c)), c.Now)
 	return p, true
 }
 
 // holdBack sets Held and Until.
-func (p *Proposal) holdBack(obstacles []obstacle) {
+func (p *Proposal) holdBack(obstacles []obstacle, now time.Time) {
+	var longest time.Duration
 	for _, o := range obstacles {
 		p.Held = append(p.Held, o.why)
-		if o.until.After(p.Until) {
-			p.Until = o.until
-		}
+		longest = max(longest, o.until.Sub(now))
+	}
+	if len(obstacles) == 0 || slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.until.IsZero() }) {
+		return
 	}
 
-	if slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.until.IsZero() }) {
-		p.Until = time.Time{}
+	// The hours of the policy may be over by then.
+	p.Until = now.Add(longest)
+	if hours := p.Policy.Hours; !hours.Contains(p.Until) {
+		p.Until = hours.Next(p.Until)
 	}
 }
 

@@ -47,6 +47,9 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []obstacle {
 	list = append(list, election(c)...)
 	hold(upgrading(c.View.Verdict.Members))
 	hold(backingUp(f))
+	if why := defragmenting(f); !slices.Contains(plan.Refusals, why) {
+		hold(why)
+	}
 	if c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) {
 		hold("the members have different data")
 	}
@@ -104,6 +107,16 @@ func backingUp(f *ops.Facts) string {
 		case counted, m.Status == nil: // A member that does not answer is a reason of its own.
 		case !read || d.Truncated: // Complete metrics lack the counter only until the first backup.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
+		}
+	}
+	return ""
+}
+
+// defragmenting returns which member is being defragmented, or "".
+func defragmenting(f *ops.Facts) string {
+	for i := range f.Members {
+		if m := &f.Members[i]; f.Digests[m.ID].Value(cluster.DigestDefragInflight).Or(0) > 0 {
+			return m.Label + " is already being defragmented"
 		}
 	}
 	return ""

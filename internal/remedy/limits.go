@@ -28,6 +28,8 @@ func limits(c *Case) []obstacle {
 		return list
 	}
 	switch {
+	case c.Record.noLogin:
+		return append(list, obstacle{why: ops.ErrNoOperations.Error()})
 	case c.Record.Err != nil:
 		return append(list, obstacle{why: "the last remedies and the lock cannot be read: " + c.Record.Err.Error()})
 	case !c.Record.Read:
@@ -65,7 +67,8 @@ func cooldown(c *Case) []obstacle {
 
 	switch {
 	case at.Sub(c.Now) > clockSkew:
-		return []obstacle{{fmt.Sprintf("the last remedy is recorded for %s, which is in the future: a clock was set back", timestamp(at)), until}}
+		why := fmt.Sprintf("the last remedy is recorded for %s, which is in the future: a clock was set back; to forget it, use `%s`", timestamp(at), c.resetCommand())
+		return []obstacle{{why, until}}
 	case c.Now.Before(until):
 		return []obstacle{{fmt.Sprintf("the pause after the last remedy (%s) lasts until %s (cooldown: %s)", last.Policy, timestamp(until), c.Cooldown), until}}
 	}
@@ -101,8 +104,11 @@ func failedTooOften(c *Case) []obstacle {
 	if !c.Record.stopped(c.Policy.Name) {
 		return nil
 	}
-	reset := "etcd-monitor remedies reset" + c.flags(c.View.Verdict.Cluster)
-	return []obstacle{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then let it act again with `%s`", ops.MaxFailures, reset)}}
+	return []obstacle{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then let it act again with `%s`", ops.MaxFailures, c.resetCommand())}}
+}
+
+func (c *Case) resetCommand() string {
+	return "etcd-monitor remedies reset" + c.flags(c.View.Verdict.Cluster)
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -17,6 +17,8 @@ type Record struct {
 	Read bool  // at least once
 	Err  error // of the last reading; the other fields are then from an earlier one
 	Busy bool  // an operation of this process is running on the cluster
+
+	noLogin bool // so that it cannot be read, and no remedy can run
 }
 
 // The results of a remedy.
@@ -37,8 +39,11 @@ type Outcome struct {
 func (r *Record) outcomes() []Outcome {
 	list := make([]Outcome, len(r.Attempts))
 	for i, a := range r.Attempts {
-		// The process of a remedy takes the lock before it records anything.
-		holds := func(h ops.Holder) bool { return !h.Since.After(a.Begun) }
+		// The process of a remedy takes the lock before it records anything. The lock of another
+		// host can look as old, because of its clock. Release 0.1.0 has not recorded who acted.
+		holds := func(h ops.Holder) bool {
+			return !h.Since.After(a.Begun) && (a.By == "" || h.By == a.By && h.Host == a.Host)
+		}
 		isLast := i == len(r.Attempts)-1
 
 		switch {

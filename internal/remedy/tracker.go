@@ -14,9 +14,6 @@ const (
 	// maxGap is how long it may be unknown whether the conditions of a policy hold, without their
 	// duration beginning anew. A round in which a member answers too late has no figures of it.
 	maxGap = time.Minute
-	// minShown is how long a failure is reported even if its problem is gone, so that every
-	// Prometheus scrapes it.
-	minShown = 5 * time.Minute
 )
 
 // Tracker follows the problems of one cluster over time. It makes no requests and has no clock.
@@ -32,9 +29,8 @@ type tracked struct {
 	proposed    bool      // there was a proposal since first
 	free        bool      // there was one against which nothing spoke
 
-	retry      obstacle  // after an attempt that could not begin
-	unrecorded Outcome   // a failure of this process that the cluster may not have
-	reported   time.Time // when the failure that is being reported has ended
+	retry    obstacle // after an attempt that could not begin
+	failures failures
 }
 
 // Report is the state of remediation on one cluster.
@@ -81,7 +77,7 @@ func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Tim
 
 		_, holds := evaluate(view, policy)
 		p.observe(policy, holds, now, max(maxGap, 2*s.Interval))
-		failure, failed := p.failure(&r, holds, now)
+		failure, failed := p.failures.next(&r, policy.Name, holds, now)
 		if failed {
 			r.Failures = append(r.Failures, failure)
 		}
@@ -122,40 +118,11 @@ func (p *tracked) propose(free bool) (isNew bool) {
 	return isNew
 }
 
-// failure returns the last remedy of the policy if it has failed and that still matters: at first
-// always, then until its problem is gone. If the problem returns later, the failure does not,
-// unless the policy has stopped.
-func (p *tracked) failure(r *Report, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
-	last := p.unrecorded
-	for _, o := range r.Outcomes {
-		if o.Policy != p.policy.Name || o.Result == Running {
-			continue
-		}
-		if !lastSign(o.Attempt).Before(last.Begun) && !o.Open() {
-			p.unrecorded = Outcome{} // the cluster has this attempt, or a later one
-		}
-		if p.unrecorded.Result == "" || o.Begun.After(last.Ended) {
-			last = o
-		}
-	}
-
-	at := lastSign(last.Attempt)
-	recent := now.Sub(at).Abs() < minShown
-	lasting := p.reported.Equal(at) && !cluster.IsFalse(holds)
-	stopped := r.Record.stopped(p.policy.Name) && cluster.IsTrue(holds)
-	if last.Result != Failed || !recent && !lasting && !stopped {
-		p.reported = time.Time{}
-		return Outcome{}, false
-	}
-	p.reported = at
-	return last, true
-}
-
 // Fail notes that an attempt of this process has failed, because it may have been unable to record
 // that in the cluster.
 func (t *Tracker) Fail(a ops.Attempt) {
 	if p := t.policies[a.Policy]; p != nil {
-		p.unrecorded = Outcome{a, Failed}
+		p.failures.unrecorded = Outcome{a, Failed}
 	}
 }
 

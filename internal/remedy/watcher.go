@@ -101,13 +101,18 @@ func (w *Watcher) Run(ctx context.Context) {
 		w.mu.Unlock()
 
 		var views []fleet.View
-		var next <-chan time.Time
+		began := time.Now()
 		if s.Enabled {
-			views, next = w.Views(), time.After(s.Interval)
+			views = w.Views()
 		}
 		w.stopForbidden(s)
 		w.decide(views, s, time.Now())
 		w.advance(ctx, s, time.Now())
+
+		var next <-chan time.Time
+		if s.Enabled {
+			next = time.After(time.Until(w.nextDecision(began.Add(s.Interval))))
+		}
 
 		select {
 		case <-ctx.Done():
@@ -118,9 +123,29 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 }
 
+// nextDecision returns when time first ends the obstacles of a remedy, or latest if that is
+// earlier. Processes that have withdrawn from the lock together thus return one after the other.
+func (w *Watcher) nextDecision(latest time.Time) time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, c := range w.clusters {
+		for i := range c.report.Proposals {
+			if p := &c.report.Proposals[i]; p.Policy.Acts() && !p.Until.IsZero() && p.Until.Before(latest) {
+				latest = p.Until
+			}
+		}
+	}
+	return latest
+}
+
 // decide makes the reports about these clusters, and forgets all others.
 func (w *Watcher) decide(views []fleet.View, s Settings, now time.Time) {
 	var events []store.Event
+	hasLogin := map[string]bool{}
+	for _, login := range w.logins() {
+		hasLogin[login.Name] = true
+	}
+
 	w.mu.Lock()
 	current := map[string]*watched{}
 	for i := range views {
@@ -131,7 +156,12 @@ func (w *Watcher) decide(views []fleet.View, s Settings, now time.Time) {
 		}
 		current[name] = c
 
+		if !hasLogin[name] { // A reload may have removed it, and nothing would renew the record.
+			c.record, c.readAt = Record{}, time.Time{}
+		}
+
 		record, before := c.record, c.report
+		record.noLogin = !hasLogin[name]
 		record.Busy = c.running != nil || w.Jobs != nil && w.Jobs.Busy(name)
 		c.report = c.tracker.Next(&views[i], record, s, now)
 		events = append(events, news(&before, &c.report, now)...)

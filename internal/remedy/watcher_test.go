@@ -1,7 +1,9 @@
 package remedy
 
 import (
+	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -117,4 +120,65 @@ func TestOff(t *testing.T) {
 			t.Errorf("looked %d, %d and %d times within an hour", off, active, again)
 		}
 	})
+}
+
+// A policy whose login a reload has removed says so, and does not look as if it were about to act.
+func TestLoginRemoved(t *testing.T) {
+	s, views := acting(t), []fleet.View{healthy(3, fragmented)}
+	login := config.Cluster{Name: "east", Operations: config.Operations{Enabled: true}}
+	w := New(Options{Logger: slog.New(slog.DiscardHandler), Clusters: func() []config.Cluster { return []config.Cluster{login} }})
+	w.clusters["east"] = &watched{record: recordOf()}
+
+	for _, want := range []string{"", "the cluster has no login for operations"} {
+		w.decide(views, s, noon)
+		if held := strings.Join(w.Report("east").Proposals[0].Held, "; "); held != want {
+			t.Errorf("held by %q, want %q", held, want)
+		}
+		login.Operations.Enabled = false
+	}
+}
+
+// A postponed remedy is decided again at its own time. In the next round, it would meet the other
+// process at the lock again.
+func TestDecidesWhenObstacleEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(noon))
+		var looked []time.Duration
+		w := New(Options{
+			Logger: slog.New(slog.DiscardHandler), Jobs: ops.NewJobs(slog.New(slog.DiscardHandler)),
+			Clusters: func() []config.Cluster {
+				return []config.Cluster{{Name: "east", Operations: config.Operations{Enabled: true}}}
+			},
+			Views: func() []fleet.View {
+				looked = append(looked, time.Since(noon))
+				return []fleet.View{healthy(3, fragmented)}
+			},
+		})
+
+		// With this mode and a reading under way, the Watcher makes no requests.
+		w.settings = acting(t)
+		w.settings.Policies[0].Mode = config.Approve
+		c := &watched{record: recordOf(), reading: true}
+		w.clusters["east"] = c
+		w.decide([]fleet.View{healthy(3, fragmented)}, w.settings, noon)
+		c.tracker.Postpone("x", "the lock is held", noon.Add(7*time.Second))
+
+		go w.Run(t.Context())
+		time.Sleep(90 * time.Second)
+		synctest.Wait()
+		if want := []time.Duration{0, 7 * time.Second, 67 * time.Second}; !slices.Equal(looked, want) {
+			t.Errorf("decided after %v, want %v", looked, want)
+		}
+	})
+}
+
+// A problem that cannot be measured under the lock is not reported to be over.
+func TestUnmeasuredIsNotOver(t *testing.T) {
+	w := New(Options{View: func(context.Context, string) (fleet.View, error) { return healthy(3, down(3)), nil }})
+	w.Follow(acting(t))
+
+	_, err := w.confirm(t.Context(), &Proposal{Policy: acting(t).Policies[0], Since: noon}, recordOf())
+	if err == nil || !strings.Contains(err.Error(), "cannot be measured") {
+		t.Error(err)
+	}
 }
