@@ -72,9 +72,9 @@ func TestManualErrors(t *testing.T) {
 		{"configuration.md", "Flags for a single cluster cannot be combined with `clusters`", "clusters: [{name: a, endpoints: ['127.0.0.1:1']}]", "--endpoints=127.0.0.1:2", exitFailed, `--endpoints.*clusters`},
 		{"configuration.md", "The last two require `dry_run: false`", fmt.Sprintf(policy, "mode: act"), "", exitOK, `warning: .*mode: has no effect: remediation\.dry_run`},
 		{"configuration.md", "keys that have no effect", fmt.Sprintf(policy, "labels: {env: prod}"), "", exitOK, `warning: .*labels: has no effect: `},
-		{"remedies.md", "a duration between 1m and 7d", fmt.Sprintf(policy, "when: for 8d"), "", exitFailed, `when: .*more than 7d`},
-		{"remedies.md", "limits are fractions, not percent", fmt.Sprintf(policy, "when: reclaimable > 30"), "", exitFailed, `when: .*not below 1`},
-		{"remedies.md", "Signs need spaces around them", fmt.Sprintf(policy, "when: reclaimable>0.3"), "", exitFailed, `when: .*is not a condition`},
+		{"remedies.md", "between 1m and 7d", fmt.Sprintf(policy, "when: for 8d"), "", exitFailed, `when: .*more than 7d`},
+		{"remedies.md", "above 0 and below 100 %", fmt.Sprintf(policy, "when: reclaimable > 30"), "", exitFailed, `when: .*not below 1`},
+		{"remedies.md", "There is no `or` and no `>=`", fmt.Sprintf(policy, "when: reclaimable>=0.3"), "", exitFailed, `when: .*write >`},
 		{"troubleshooting.md", "Exit code 2 means wrong flags", "{}", "--nonsense", exitUsage, `--nonsense`},
 	} {
 		manualSays(t, c.document, c.says)

@@ -65,12 +65,7 @@ func (b *Binding) Covers(name string, labels map[string]string) bool {
 	if len(b.Clusters) > 0 {
 		return slices.Contains(b.Clusters, name)
 	}
-	for label, value := range b.Labels {
-		if got, ok := labels[label]; !ok || got != value {
-			return false
-		}
-	}
-	return true
+	return includes(labels, b.Labels)
 }
 
 // Identity configures authentication, in addition to the passwords and client
@@ -117,12 +112,15 @@ type Introspection struct {
 
 // Access returns the authorization rules.
 func (f *File) Access() Access {
-	d := f.c.doc
-	a := Access{Reading: get[string](d, "api.auth.reading")}
+	return Access{Reading: get[string](f.c.doc, "api.auth.reading"), Bindings: f.c.doc.bindings()}
+}
+
+func (d *document) bindings() []Binding {
+	var list []Binding
 	for _, path := range d.elements("api.auth.bindings") {
-		a.Bindings = append(a.Bindings, decode[Binding](d, path))
+		list = append(list, decode[Binding](d, path))
 	}
-	return a
+	return list
 }
 
 // Identity returns the configuration of authentication.

@@ -58,7 +58,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.storage()
 	d.objectStoreFaults()
 	d.auth(f.clusters)
-	d.remediation(f.clusters)
+	d.checkPolicies(f.clusters)
 	if isFile {
 		d.ownAccess()
 	}
@@ -68,6 +68,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 
 	d.clusters, d.collectors = f.clusters, o.Collectors
 	d.unmet(root, "", nil)
+	d.warnOfPolicies()
 	return &File{f}, d.warnings, nil
 }
 

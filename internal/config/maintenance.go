@@ -17,9 +17,11 @@ type Defragment struct {
 }
 
 // Defragment returns the defaults for defragmentation.
-func (f *File) Defragment() Defragment {
-	c := decode[Defragment](f.c.doc, "maintenance.defragment")
-	c.Hours, _ = ParseHours(get[string](f.c.doc, "maintenance.defragment.hours")) // cannot fail: the key has been validated
+func (f *File) Defragment() Defragment { return f.c.doc.defragment() }
+
+func (d *document) defragment() Defragment {
+	c := decode[Defragment](d, "maintenance.defragment")
+	c.Hours, _ = ParseHours(get[string](d, "maintenance.defragment.hours")) // cannot fail: the key has been validated
 	return c
 }
 
@@ -91,6 +93,12 @@ func (h Hours) Next(t time.Time) time.Time {
 		return begin
 	}
 	return time.Date(year, month, day+1, 0, int(h.from.Minutes()), 0, 0, t.Location())
+}
+
+// overlaps reports whether a time of the day lies within both hours.
+func (h Hours) overlaps(other Hours) bool {
+	var midnight time.Time
+	return h.Contains(midnight.Add(other.from)) || other.Contains(midnight.Add(h.from))
 }
 
 // String formats the hours as ParseHours reads them.

@@ -256,35 +256,12 @@ func acting(n need) need {
 	}
 }
 
-// applying needs a cluster for which a policy is the first one about its problem. The key is its name.
-func applying(d *document, path string) string {
-	own, _, err := d.policy(strings.TrimSuffix(path, ".name"))
-	if err != nil || len(d.clusters) == 0 { // the error has been reported
+// notDry needs remediation not to be a dry run, unless it is off altogether.
+func notDry(d *document, path string) string {
+	if !get[bool](d, "remediation.enabled") {
 		return ""
 	}
-
-	lack := "the policy selects no cluster"
-	for _, c := range d.clusters {
-		if !own.selects(c.Name, c.Labels) {
-			continue
-		}
-		first := d.firstPolicy(own.Trigger, c)
-		if first == own.Name {
-			return ""
-		}
-		lack = "the earlier policy " + Quote(first) + " has the same trigger, and only the first one applies"
-	}
-	return lack
-}
-
-// firstPolicy returns the name of the configured policy that applies to a problem of a cluster.
-func (d *document) firstPolicy(trigger string, c Cluster) string {
-	for _, path := range d.elements("remediation.policies") {
-		if p, _, err := d.policy(path); err == nil && p.Trigger == trigger && p.selects(c.Name, c.Labels) {
-			return p.Name
-		}
-	}
-	return ""
+	return off("remediation.dry_run")(d, path)
 }
 
 // onlyInRules are the thresholds, by their keys, that nothing but the alerting rules compares with.

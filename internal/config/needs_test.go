@@ -74,9 +74,9 @@ var (
 	// featuresOn has every feature on.
 	featuresOn = spelled{}.with(`etcd.endpoints=[https://a:1] etcd.labels={"env":"prod"} etcd.tls.cert_file=cert.pem etcd.tls.key_file=key.pem
 		etcd.auth.username=u etcd.auth.password_file=secret etcd.operations.cert_file=cert.pem etcd.operations.key_file=key.pem
-		etcd.operations.username=u etcd.operations.password_file=secret
+		etcd.operations.username=u etcd.operations.password_file=secret etcd.discover_members=true
 		api.external_url=https://a api.enable_admin=true api.rate_limit.enabled=true api.cors.enabled=true api.cors.allowed_origins=[https://b]
-		api.auth.reading=bound api.auth.bindings[].users=[oidc:bob] api.auth.oidc.issuer_url=https://b api.auth.oidc.client_id=c api.auth.oidc.login=true
+		api.auth.reading=bound api.auth.bindings[].role=operator api.auth.bindings[].users=[oidc:bob] api.auth.oidc.issuer_url=https://b api.auth.oidc.client_id=c api.auth.oidc.login=true
 		api.auth.jwt.public_key_file=cert.pem api.auth.jwt.issuer=i api.auth.jwt.audience=a api.auth.introspection.url=https://b
 		api.auth.introspection.client_id=c api.auth.introspection.client_secret_file=secret api.auth.introspection.audience=a
 		monitoring.probe.write=true logging.output=file
@@ -238,7 +238,6 @@ func TestNeeds(t *testing.T) {
 		"backup.directory=/b etcd.backups=/c":                                                      "each cluster has its own backups",
 		"storage.enabled=true storage.postgresql.dsn_file=secret storage.postgresql.port=1":        "storage.postgresql.dsn_file replaces it",
 		"storage.enabled=true storage.postgresql.ssl_root_cert=cert.pem":                           "storage.postgresql.ssl_mode is prefer",
-		"remediation.enabled=true remediation.policies=[{\"name\":\"nospace\",\"mode\":\"act\"}]":  "remediation.dry_run is true",
 		`remediation.policies=[{"name":"nospace"},{"name":"b","trigger":"nospace"}]`:               `the earlier policy "nospace"`,
 		`remediation.policies[].name=nospace remediation.policies[].labels={"environment":"none"}`: "selects no cluster",
 	} {

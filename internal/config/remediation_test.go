@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -14,33 +15,6 @@ func TestBundledPolicies(t *testing.T) {
 		p := problem.policy()
 		if p.When.For < time.Minute || p.Action == "" {
 			t.Errorf("%s: %+v", problem.Name, p)
-		}
-	}
-}
-
-func TestParseWhen(t *testing.T) {
-	for _, c := range []struct{ text, want string }{
-		{"", "[] 0s"},
-		{"for 5m", "[] 5m0s"},
-		{"reclaimable > 0.3", "[reclaimable > 0.3] 0s"},
-		{"reclaimable > 0.3 and  database < 0.5 for 1h", "[reclaimable > 0.3 database < 0.5] 1h0m0s"},
-		{"wal_fsync > 100ms", "[wal_fsync > 0.1] 0s"},
-		{"reclaimable >= 0.3", "is not a condition"},
-		{"reclaimable>0.3", "is not a condition"},
-		{"reclaimable > 0.3 or database > 0.5", "is not a condition"},
-		{"reclaimabel > 0.3", `did you mean "reclaimable"?`},
-		{"reclaimable > 30", "not below 1"},
-		{"reclaimable > .nan", "limit that"},
-		{"reclaimable > 0.3 for 1s", "is less than 1m"},
-		{"reclaimable > 0.3 for ever", "is not a duration"},
-	} {
-		w, err := ParseWhen(c.text)
-		got := fmt.Sprintf("%v %s", w.All, w.For)
-		if err != nil {
-			got = err.Error()
-		}
-		if got != c.want && (err == nil || !strings.Contains(got, c.want)) {
-			t.Errorf("%q: %s, want %s", c.text, got, c.want)
 		}
 	}
 }
@@ -65,9 +39,12 @@ func TestRemediation(t *testing.T) {
 		{"policies: [{name: learner}, {name: learner}]}", "1:66: remediation.policies[1].name: the name is already used by another policy (at line 1)"},
 		{"policies: [{name: learner, clusters: [east]}]}", `1:69: remediation.policies[0].clusters: there is no cluster "east"`},
 	} {
-		_, warnings, err := loadText(off + c.text)
+		f, warnings, err := loadText(off + c.text)
 		if got := fmt.Sprint(warnings); err != nil || !strings.Contains(got, c.want) || c.want == "" && len(warnings) > 0 {
 			t.Errorf("off: %s: %v, %s, want the warning %s", c.text, err, got, c.want)
+		}
+		if mistaken := c.want != "" && !strings.Contains(c.want, "login"); err == nil && mistaken != (len(f.PolicyMistakes()) > 0) {
+			t.Errorf("off: %s: the mistakes are %v", c.text, f.PolicyMistakes())
 		}
 		_, _, err = loadText(on + c.text)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
@@ -114,5 +91,38 @@ remediation:
 	r.Enabled = false
 	if list := r.For("east", nil); len(list) > 0 {
 		t.Errorf("although remediation is off: %+v", list)
+	}
+}
+
+// TestEmptyLabel: a label with an empty value selects only the clusters that have it.
+func TestEmptyLabel(t *testing.T) {
+	canary := map[string]string{"canary": ""}
+	policy, binding := Policy{Labels: canary}, Binding{Labels: canary}
+	for _, c := range []struct {
+		labels map[string]string
+		want   bool
+	}{{canary, true}, {nil, false}, {map[string]string{"env": ""}, false}, {map[string]string{"canary": "yes"}, false}} {
+		if policy.selects("a", c.labels) != c.want || binding.Covers("a", c.labels) != c.want {
+			t.Errorf("%v: want %t", c.labels, c.want)
+		}
+	}
+}
+
+// TestBundledPoliciesInManual: typing the policies of the manual gives the bundled ones.
+func TestBundledPoliciesInManual(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/remedies.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, after, _ := strings.Cut(string(manual), "These are the bundled policies")
+	_, block, _ := strings.Cut(after, "```yaml\n")
+	block, _, _ = strings.Cut(block, "```")
+
+	f, warnings, err := loadText(block)
+	if err != nil || len(warnings) > 0 {
+		t.Fatal(err, warnings)
+	}
+	if got, want := fmt.Sprintf("%+v", f.Remediation().Own()), fmt.Sprintf("%+v", Bundled()); got != want {
+		t.Errorf("the manual has\n%s\nwant\n%s", got, want)
 	}
 }

@@ -36,6 +36,7 @@ type document struct {
 	warnings []Warning
 	ignored  []Warning // those of the warnings that are about input without an effect
 	unusable Problems  // those of them that can never have one
+	mistakes Problems  // in policies; they are among the warnings while remediation is off
 
 	// What the needs of keys depend on, beside other keys.
 	clusters   []Cluster

@@ -1,0 +1,284 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The figures that conditions can compare.
+const (
+	figureDatabase    = "database"    // size of the largest database, as a fraction of its quota
+	figureInUse       = "in_use"      // part of the quota that keys and their history use
+	figureReclaimable = "reclaimable" // part of the quota that a defragmentation would free
+	figureFsync       = "wal_fsync"   // 99th percentile WAL fsync duration of the leader
+)
+
+// Figures are the values that conditions can compare.
+var Figures = []string{figureDatabase, figureInUse, figureReclaimable, figureFsync}
+
+// slowestFsync is the bound of the last bucket of etcd's histogram of WAL fsyncs, in seconds.
+const slowestFsync = 8.192
+
+// When is a condition: all comparisons must hold, for that long.
+type When struct {
+	All []Comparison
+	For time.Duration
+}
+
+// Comparison compares a figure with a limit, which is a fraction or a number of seconds.
+type Comparison struct {
+	Figure string
+	Below  bool // instead of above
+	Limit  float64
+}
+
+// String formats the comparison as in the configuration.
+func (c Comparison) String() string {
+	sign := " > "
+	if c.Below {
+		sign = " < "
+	}
+	return c.Figure + sign + strconv.FormatFloat(c.Limit, 'g', -1, 64)
+}
+
+// OfQuota reports whether the figure is a part of the quota. Otherwise it is a duration.
+func (c Comparison) OfQuota() bool { return c.Figure != figureFsync }
+
+var (
+	errNoCondition = errors.New("is not a condition such as reclaimable > 30% and database > 50% for 30m")
+
+	// signs matches also those that are not supported, so that the error can name them.
+	signs = regexp.MustCompile(`[<>=!≥≤]+|[&|]+`)
+	// amount splits a limit into its number and its unit.
+	amount = regexp.MustCompile(`^([-+]?[0-9.,]+)(.*)$`)
+	// byteUnit matches what people write for sizes.
+	byteUnit = regexp.MustCompile(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
+)
+
+// ParseWhen parses a condition. Parts that are missing are zero. The text of an error follows the
+// condition.
+func ParseWhen(s string) (When, error) {
+	words := strings.Fields(signs.ReplaceAllString(s, " $0 "))
+	if err := checkConjunctions(words); err != nil {
+		return When{}, err
+	}
+
+	var w When
+	var err error
+	if i := slices.Index(words, "for"); i >= 0 {
+		if w.For, err = parseFor(words[i+1:]); err != nil {
+			return When{}, err
+		}
+		words = words[:i]
+	}
+	if len(words) == 0 {
+		return w, nil
+	}
+
+	for part := range strings.SplitSeq(strings.Join(words, " "), " and ") {
+		c, err := parseComparison(strings.Fields(part))
+		if err != nil {
+			return When{}, err
+		}
+		w.All = append(w.All, c)
+	}
+	if err := w.contradiction(); err != nil {
+		return When{}, err
+	}
+	return w, nil
+}
+
+// checkConjunctions rejects the ways in which other languages join comparisons.
+func checkConjunctions(words []string) error {
+	for _, word := range words {
+		switch lower := strings.ToLower(word); {
+		case lower == "or", strings.HasPrefix(word, "|"):
+			return fmt.Errorf("has %s, but comparisons can only be joined by and: keep the one that matters", Quote(word))
+		case strings.HasPrefix(word, "&"):
+			return fmt.Errorf("has %s: write and", Quote(word))
+		case word != lower && (lower == "and" || lower == "for"):
+			return fmt.Errorf("has %s: write %s", Quote(word), lower)
+		}
+	}
+	return nil
+}
+
+// parseFor parses the words after "for".
+func parseFor(words []string) (time.Duration, error) {
+	if slices.Contains(words, "and") || slices.Contains(words, "for") {
+		return 0, errors.New("continues after its duration: write for once, after the last comparison")
+	}
+
+	text := strings.Join(words, "")
+	if _, err := strconv.ParseUint(text, 10, 16); err == nil {
+		return 0, fmt.Errorf("has a duration without a unit: write %sm for minutes", text)
+	}
+	d, err := ParseDuration(text)
+	if err != nil || !separateUnits(words) {
+		return 0, errors.New("has no duration such as 30m, 1h30m or 2d after for")
+	}
+	if err := lasting(time.Minute, 7*day)(d); err != nil {
+		return 0, fmt.Errorf("has a duration that %w", err)
+	}
+	return d, nil
+}
+
+// separateUnits reports whether the words are one word, or a number and its unit. Joining any others
+// would turn "1 5m" into 15m.
+func separateUnits(words []string) bool {
+	return len(words) == 1 || len(words) == 2 && !strings.ContainsAny(words[1], "0123456789")
+}
+
+func parseComparison(words []string) (Comparison, error) {
+	if len(words) < 3 || !signs.MatchString(words[1]) {
+		return Comparison{}, errNoCondition
+	}
+	figure, sign, limit := words[0], words[1], words[2:]
+	if err := oneOf(Figures...)(figure); err != nil {
+		return Comparison{}, fmt.Errorf("compares %s, which %w", Quote(figure), err)
+	}
+	if sign != ">" && sign != "<" {
+		return Comparison{}, fmt.Errorf("has the sign %s: write %s", Quote(sign), signFor(sign))
+	}
+	if slices.ContainsFunc(limit, signs.MatchString) {
+		return Comparison{}, errors.New("has two comparisons in a row: join them by and")
+	}
+	if !separateUnits(limit) || slices.Contains(limit, "and") {
+		return Comparison{}, errNoCondition
+	}
+
+	c := Comparison{Figure: figure, Below: sign == "<"}
+	var err error
+	if c.OfQuota() {
+		c.Limit, err = parseFraction(strings.Join(limit, ""))
+	} else {
+		c.Limit, err = parseFsync(strings.Join(limit, ""), c.Below)
+	}
+	if err != nil {
+		return Comparison{}, fmt.Errorf("has a limit for %s that %w", figure, err)
+	}
+	return c, nil
+}
+
+// signFor returns the supported sign that is closest to another one.
+func signFor(sign string) string {
+	above, below := strings.ContainsAny(sign, ">≥"), strings.ContainsAny(sign, "<≤")
+	switch {
+	case above && !below:
+		return ">"
+	case below && !above:
+		return "<"
+	}
+	return "> or <"
+}
+
+// parseFraction parses a part of the quota, such as 30% or 0.3.
+func parseFraction(s string) (float64, error) {
+	const want = "write a part of the quota, such as 30% or 0.3"
+
+	digits, percent := strings.CutSuffix(s, "%")
+	exact := digits
+	if percent {
+		exact += "e-2" // A division would turn 33.3% into 0.33299999999999996.
+	}
+	n, err := strconv.ParseFloat(exact, 64)
+
+	switch {
+	case err != nil || math.IsNaN(n):
+		return 0, fmt.Errorf("%s: %s", mistakenUnit(s), want)
+	case n <= 0:
+		return 0, errors.New("is not above 0: " + want)
+	case n >= 1 && n < 100 && !percent:
+		return 0, fmt.Errorf("is not below 1: write %s%% if you mean percent", show(n))
+	case n >= 1:
+		return 0, errors.New("is not below 100%: " + want)
+	}
+	return n, nil
+}
+
+// parseFsync parses the duration of an fsync, in seconds. A number without a unit means seconds.
+func parseFsync(s string, below bool) (float64, error) {
+	const want = "write a duration such as 100ms"
+
+	parsed, err := parseSeconds(s)
+	if err != nil {
+		return 0, fmt.Errorf("%s: %s", mistakenUnit(s), want)
+	}
+	_, notBare := strconv.ParseFloat(s, 64)
+
+	switch n := number(parsed); {
+	case positive(n) != nil:
+		return 0, errors.New("is not a positive number: " + want)
+	case n >= slowestFsync && !below && notBare == nil:
+		return 0, fmt.Errorf("has no unit, and would mean seconds: write %sms if you mean milliseconds", show(n))
+	case n >= slowestFsync && !below:
+		return 0, fmt.Errorf("is never exceeded, because etcd measures up to %gs: %s", slowestFsync, want)
+	default:
+		return n, nil
+	}
+}
+
+// mistakenUnit says what a limit is, if it is not what its figure needs.
+func mistakenUnit(s string) string {
+	parts := amount.FindStringSubmatch(s)
+	_, notDuration := ParseDuration(s)
+
+	switch {
+	case parts == nil:
+		return "is not a number"
+	case strings.Contains(parts[1], ","):
+		return "has a comma instead of a decimal point"
+	case parts[2] == "%" && strings.Count(parts[1], ".") < 2:
+		return "is a percentage"
+	case byteUnit.MatchString(parts[2]):
+		return "is a size"
+	case notDuration == nil:
+		return "is a time"
+	}
+	return "cannot be read"
+}
+
+// bounds returns between which values a figure fulfils the condition; both are excluded.
+func (w When) bounds(figure string) (above, below float64) {
+	below = math.Inf(1)
+	for _, c := range w.All {
+		switch {
+		case c.Figure != figure:
+		case c.Below:
+			below = min(below, c.Limit)
+		default:
+			above = max(above, c.Limit)
+		}
+	}
+	return above, below
+}
+
+// contradiction returns an error if no cluster can fulfil all comparisons.
+func (w When) contradiction() error {
+	for _, figure := range Figures {
+		if above, below := w.bounds(figure); above >= below {
+			return fmt.Errorf("can never hold: %s cannot be above %g and below %g; swap the signs, or remove one comparison", figure, above, below)
+		}
+	}
+
+	const parts = "the database consists of in_use and reclaimable"
+	least, most := w.bounds(figureDatabase)
+	sum := 0.0
+	for _, part := range []string{figureInUse, figureReclaimable} {
+		above, below := w.bounds(part)
+		if above >= most {
+			return fmt.Errorf("can never hold: %s, so the limit for database must be above that for %s", parts, part)
+		}
+		sum += below
+	}
+	if sum <= least {
+		return fmt.Errorf("can never hold: %s, so the limit for database must be below the sum of theirs", parts)
+	}
+	return nil
+}
