@@ -72,6 +72,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	name := cmp.Or(c.serve.settings.file, "the configuration from flags and variables")
 	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, cluster.Count(len(f.Clusters()), "cluster"))
 	printAccess(stdout, f)
+	printRemedies(stdout, f)
 	return nil
 }
 

@@ -88,6 +88,7 @@ var exitCodes = map[string]int{
 	" of diagnose: degraded":            exitDegraded,
 	" of diagnose: unhealthy":           exitUnhealthy,
 	" of diagnose: unknown":             exitHealthUnknown,
+	" of remedies test: not tested":     exitUntested,
 }
 
 func addCommand(o promise.Offer, c *kingpin.CmdModel) {

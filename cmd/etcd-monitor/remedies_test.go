@@ -26,13 +26,17 @@ func TestRemediesTest(t *testing.T) {
 	write(t, file, text)
 	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 	code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
-	if code != 0 {
+	if code != exitUntested || !strings.Contains(errs, "cluster east: could not test nospace, slow_leader, learner") {
 		t.Fatalf("exit %d, %s", code, errs)
 	}
 	for _, want := range []string{
 		"  east: Policy fragmentation would defragment, because reclaimable is 0.49 (reclaimable > 0.3)\n",
 		"not then: m1 runs etcd of an unknown version: It is not known whether this version can be defragmented safely.\n",
 		"\neast: 1 proposal in 121 points of history from ",
+		"  The history covers only 2h1m of these 5h.\n",
+		"  The cluster does not answer now",
+		"  fragmentation: 1 proposal in 2h1m\n",
+		"  nospace: not tested\n    for 2h1m: the history has no events of that time, so alarms are unknown\n",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("lacks %q:\n%s", want, out)
@@ -41,7 +45,7 @@ func TestRemediesTest(t *testing.T) {
 	if got := runAs(t, os.Environ(), text, "etcd-monitor", "remedies", "test", "--config.file=/dev/stdin", "--from=5h"); !strings.Contains(got.out, "\neast: 1 proposal in ") {
 		t.Errorf("with the configuration from a pipe, which can be read only once: %+v", got)
 	}
-	if _, out, _ := command(t, "remedies", "test", "--config.file="+file, "--from=1m"); !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
+	if code, out, _ := command(t, "remedies", "test", "--config.file="+file, "--from=1m"); code != exitUntested || !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
 		t.Error(out)
 	}
 	for args, want := range map[string]string{
@@ -50,6 +54,34 @@ func TestRemediesTest(t *testing.T) {
 		if code, _, errs := command(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...); code != exitUsage || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d, %s", args, code, errs)
 		}
+	}
+}
+
+// TestRemediesTestOfOwnPolicies: no policy is dropped without a word, although remediation is off.
+func TestRemediesTestOfOwnPolicies(t *testing.T) {
+	t.Parallel()
+	const others = `{name: nospace, mode: "off"}, {name: slow_leader, mode: "off"}, {name: learner, mode: "off"}, `
+	for policy, c := range map[string]struct {
+		code int
+		want string
+	}{
+		`{name: fragmentation, when: reclaimable > 60%}`: {exitOK, "east: 0 proposals in 121 points"},
+		`{name: fragmentation, when: reclaimable > 20s}`: {exitFailed, `.when: "reclaimable > 20s" has a limit`},
+		`{name: fragmentation, when: for 3h}`:            {exitUntested, "too short"},
+		`{name: fragmentation, mode: "off"}`:             {exitUntested, "  fragmentation: not tested, because its mode is off\n"},
+		`{name: database, labels: {env: prod}}`:          {exitUntested, "the policy database applies to no cluster"},
+	} {
+		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
+			file := filepath.Join(t.TempDir(), "monitor.yml")
+			write(t, file, "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\nremediation: {policies: ["+others+policy+"]}\n")
+			remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+
+			code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
+			if code != c.code || !strings.Contains(out+errs, c.want) || code != exitOK && strings.Contains(out, "0 proposals") {
+				t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
+			}
+		})
 	}
 }
 

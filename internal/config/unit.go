@@ -56,6 +56,9 @@ func ParseDuration(s string) (time.Duration, error) {
 	return total, nil
 }
 
+// FormatDuration formats a duration in the notation of the configuration file.
+func FormatDuration(d time.Duration) string { return formatDuration(d) }
+
 // formatDuration formats d as briefly as possible.
 func formatDuration(d time.Duration) string {
 	if d != 0 && d%day == 0 {

@@ -11,22 +11,33 @@ import (
 )
 
 // HistoryEvents are the types of events that a Replay needs.
-var HistoryEvents = []store.EventType{store.ClusterConnected, store.LeaderChanged, store.AlarmRaised, store.AlarmCleared}
+var HistoryEvents = []store.EventType{
+	store.ClusterConnected, store.LeaderChanged, store.AlarmRaised, store.AlarmCleared,
+	store.MemberAdded, store.MemberPromoted, store.MemberRemoved,
+}
 
 // Replay repeats the decisions for the recorded history of a cluster. History has no
 // quotas, versions and thresholds: they are taken from Now. It is assumed that no watchers
 // were behind, that no backups were being taken, and that no remedy was carried out.
-// Backups count as tested from the
-// beginning if they were tested at all.
+// Backups count as tested from the beginning if they were tested at all.
 type Replay struct {
-	Settings            // with the resolution of the history as Interval
-	Now      fleet.View // the cluster as it is now
+	Settings               // with the time between two points as Interval
+	Step     time.Duration // the period that a point sums up
+	Now      fleet.View    // the cluster as it is now
 	Labels   map[cluster.ID]string
-	Events   []store.Event  // of the types HistoryEvents, oldest first
+	Events   []store.Event  // of the types HistoryEvents, oldest first, until today
 	Backups  []store.Backup // those that passed a test restore
 
+	// The history so far: its points, the time that they stand for, and the gaps between them.
+	Points int
+	Length time.Duration
+	Gaps   int
+
 	tracker Tracker
-	next    int // event
+	covered map[string]*covered // by trigger
+	last    time.Time           // of the latest point
+	next    int                 // event
+	roles   []store.Event       // those of Events that add, promote or remove a member
 	leader  string
 	since   cluster.Opt[time.Time] // of the leader
 	full    map[string]bool        // members with the alarm NOSPACE
@@ -34,11 +45,60 @@ type Replay struct {
 
 // Next returns the new proposals at the next point of the history.
 func (r *Replay) Next(p store.Point) []Proposal {
-	for ; r.next < len(r.Events) && !r.Events[r.next].Time.After(p.At); r.next++ {
+	length := p.At.Sub(r.last)
+	switch {
+	case r.Points == 0:
+		length, r.roles = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
+	case length <= 0: // Two periods that are read one after the other both have the point between them.
+		return nil
+	case length > r.gap():
+		length = r.Interval
+		r.Gaps++
+	}
+	r.Points, r.Length, r.last = r.Points+1, r.Length+length, p.At
+
+	for ; r.next < len(r.Events) && r.happened(&r.Events[r.next], p.At); r.next++ {
 		r.follow(&r.Events[r.next])
 	}
 	view := r.view(p)
-	return slices.DeleteFunc(r.tracker.Next(&view, Record{Read: true}, r.Settings, p.At).Proposals, func(p Proposal) bool { return !p.New })
+	report := r.tracker.Next(&view, Record{Read: true}, r.Settings, p.At)
+	r.cover(&view, &report, length)
+	return slices.DeleteFunc(report.Proposals, func(p Proposal) bool { return !p.New })
+}
+
+// gap is the longest time between two points that does not interrupt a condition.
+func (r *Replay) gap() time.Duration { return max(maxGap, 2*r.Interval) }
+
+// happened reports whether an event belongs before a point. A point has the time at which its period
+// begins, so the very first one is older than the connection that it was measured with.
+func (r *Replay) happened(e *store.Event, at time.Time) bool {
+	if r.next == 0 && e.Type == store.ClusterConnected {
+		at = at.Add(r.Step)
+	}
+	return !e.Time.After(at)
+}
+
+func changesRole(t store.EventType) bool {
+	return t == store.MemberAdded || t == store.MemberPromoted || t == store.MemberRemoved
+}
+
+// wasLearner reports whether a member was a learner at that time. today is its present role, which
+// is unknown if it is no member any more. Until a member has started, events have its ID as its label.
+func (r *Replay) wasLearner(m *cluster.Member, today cluster.Opt[bool], at time.Time) bool {
+	added := false
+	for i := range r.roles {
+		e := &r.roles[i]
+		switch {
+		case e.Member != m.Label && e.Member != m.ID.String():
+		case !e.Time.After(at):
+			added = e.Type == store.MemberAdded && e.Data["learner"] == true
+		case e.Type == store.MemberPromoted:
+			return true
+		case e.Type == store.MemberRemoved:
+			return added
+		}
+	}
+	return today.Or(added)
 }
 
 // follow updates what the points do not have.
@@ -71,7 +131,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 	v.MembershipStale = cluster.Known(!cluster.IsTrue(quorum))
 	voters, serving := 0, 0
 	for _, m := range p.Members {
-		member := r.member(m)
+		member := r.member(m, p.At)
 		if member.Label == r.leader {
 			v.Leader = cluster.Claim{Leader: m.ID, Term: 1}
 		}
@@ -100,21 +160,22 @@ func (r *Replay) view(p store.Point) fleet.View {
 	return view
 }
 
-// member returns a member as it was at that time. Its version and role are those of today.
-func (r *Replay) member(p store.MemberPoint) cluster.Member {
+// member returns a member as it was at that time. Its version is that of today.
+func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
 	m := cluster.Member{
 		ID: p.ID, Label: cmp.Or(r.Labels[p.ID], p.ID.String()), Listed: true, Started: true,
 		Up: p.Is(store.Up), Confirmed: p.Is(store.Confirmed), Lag: cluster.Map(p.Values[store.Lag], func(n int64) uint64 { return uint64(n) }),
 	}
-	version := ""
+	version, learner := "", cluster.Opt[bool]{}
 	for _, now := range r.Now.Verdict.Members {
 		if now.ID == p.ID {
-			m.Label, m.Learner = now.Label, now.Learner
+			m.Label, learner = now.Label, cluster.Known(now.Learner)
 			if now.Status != nil {
 				version = now.Status.Version
 			}
 		}
 	}
+	m.Learner = r.wasLearner(&m, learner, at)
 	if p.Values[store.Size].OK {
 		m.Status = &cluster.Status{MemberID: p.ID, Version: version, DBSize: p.Values[store.Size], DBInUse: p.Values[store.InUse], Revision: cluster.Known[int64](1 << 40)}
 	}

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// printRemedies prints which policies change which cluster.
+func printRemedies(w io.Writer, f *config.File) {
+	r := f.Remediation()
+	if why := whyUnchanged(r); why != "" {
+		fmt.Fprintf(w, "Remedies change nothing: %s.\n", why)
+		return
+	}
+
+	fmt.Fprintf(w, "\nRemedies, at least %s apart on each cluster:\n", config.FormatDuration(r.Cooldown))
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "CLUSTER\tPOLICY\tACTS\tACTION\tWHEN\tLIMITS")
+	for _, c := range f.Clusters() {
+		acting := slices.DeleteFunc(r.For(c.Name, c.Labels), func(p config.Policy) bool { return !p.Acts() })
+		if len(acting) == 0 {
+			fmt.Fprintf(table, "%s\t-\tnever\t-\t-\tnothing is changed\n", c.Name)
+		}
+		for _, p := range acting {
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Name, p.Name, howItActs(p, f.Obstacles(p, c)), p.Action, conditionOf(p), limitsOf(p, f.Defragment()))
+		}
+	}
+	_ = table.Flush() // There is no way to report an error of standard output.
+}
+
+// whyUnchanged returns why no policy may change any cluster, or "".
+func whyUnchanged(r config.Remediation) string {
+	switch {
+	case !r.Enabled:
+		return "remediation.enabled is false"
+	case r.DryRun:
+		return "remediation.dry_run is true, so policies only propose"
+	case !slices.ContainsFunc(r.Policies, func(p config.Policy) bool { return p.Acts() }):
+		return "no policy has the mode act or approve"
+	}
+	return ""
+}
+
+func howItActs(p config.Policy, obstacles []config.Obstacle) string {
+	how := "by itself"
+	if p.Mode == config.Approve {
+		how = "on approval"
+	}
+
+	switch {
+	case slices.ContainsFunc(obstacles, config.Obstacle.Certain):
+		return "never (see warning)"
+	case len(obstacles) > 0:
+		return how + " (see warning)"
+	}
+	return how
+}
+
+func conditionOf(p config.Policy) string {
+	var parts []string
+	if len(p.When.All) == 0 || p.Trigger == "nospace" {
+		parts = append(parts, p.Trigger)
+	}
+	for _, c := range p.When.All {
+		parts = append(parts, c.String())
+	}
+	return strings.Join(parts, " and ") + " for " + config.FormatDuration(p.When.For)
+}
+
+func limitsOf(p config.Policy, d config.Defragment) string {
+	text := fmt.Sprintf("at most %d in 24h", p.PerDay)
+	if hours := p.Hours.String(); hours != "" {
+		text += ", within " + hours
+	}
+	if hours := d.Hours.String(); hours != "" && p.Action == "defragment" {
+		text += ", within " + hours + " (maintenance)"
+	}
+	return text
+}
