@@ -78,7 +78,7 @@ var owners = []owner{
 	{library: "go.etcd.io/etcd/server", packages: "internal/etcdtest", instead: "internal/etcdtest, in tests", tests: true},
 	{library: "go.etcd.io/etcd/etcdctl", packages: "cmd/etcd-monitor", instead: "the verb ctl"},
 	{library: "go.etcd.io/etcd/etcdutl", packages: "internal/ops/snapshot internal/etcdtest", instead: "what internal/ops offers"},
-	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/census internal/api internal/app", instead: "values that collector exports"},
+	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/census internal/api internal/app internal/operator", instead: "values that collector exports"},
 	{library: "github.com/prometheus/client_golang/api", packages: "internal/store/prometheus internal/grafanatest", instead: "a store.Archive"},
 	{library: "github.com/prometheus/common", packages: "benchmark rules internal/api internal/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/etcdtest internal/grafanatest internal/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/etcdtest", instead: "what collector exports, or a test"},

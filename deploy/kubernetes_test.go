@@ -32,6 +32,7 @@ func TestKubernetes(t *testing.T) {
 		{"install, change, upgrade, uninstall", k.lives},
 		{"monitoring an external etcd needs no privileges", k.restricts},
 		{"EtcdClusters are monitored", k.operates},
+		{"a thousand EtcdClusters are monitored", k.scales},
 		{"members fail under load", k.fails},
 	} {
 		if !t.Run(step.name, step.run) {

@@ -83,15 +83,16 @@ type replica struct {
 
 	operator *local.Process
 	args     []string // of the operator
+	own      string   // the operator's address
 	root     string
 }
 
 func (k *controlPlane) startReplica(t *testing.T, namespace string, manifest map[string]object) *replica {
 	t.Helper()
-	r := &replica{root: t.TempDir()}
+	r := &replica{root: t.TempDir(), own: freeport.For(t)}
 	address := freeport.For(t)
 	const account = "/var/run/secrets/kubernetes.io/serviceaccount"
-	here := strings.NewReplacer("/etc/etcd-monitor/", r.root+"/etc/etcd-monitor/", account, r.root+account, "=:9379", "="+address, "localhost:9379", address)
+	here := strings.NewReplacer("/etc/etcd-monitor/", r.root+"/etc/etcd-monitor/", account, r.root+account, "=:9379", "="+address, "=:9380", "="+r.own, "localhost:9379", address)
 	for _, dir := range []string{"/etc/etcd-monitor/config", "/etc/etcd-monitor/clusters", account} {
 		etcdtest.OK(t, os.MkdirAll(r.root+dir, 0o700))
 	}
@@ -158,7 +159,7 @@ func (r *replica) has(t *testing.T, limit time.Duration, path, text string, want
 func (k *controlPlane) operates(t *testing.T) {
 	const soon, rotation = 10 * time.Second, 30 * time.Second
 	c := etcdtest.New(t, secured())
-	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={team}"}
+	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={team}", "--set=extraArgs={--collector.hash}"}
 	k.kubectl(t, "create", "namespace", "team")
 	k.helm(t, append([]string{"install", "etcd-monitor", chart, "--create-namespace"}, values...)...)
 	k.kubectl(t, "wait", "--for=condition=Established", "--timeout=1m", "customresourcedefinitions", "etcdclusters.etcd.clay.io", "etcdinspections.etcd.clay.io")
@@ -220,6 +221,12 @@ func (k *controlPlane) operates(t *testing.T) {
 		p.has(t, soon, "/api/v1/clusters", c.Member(0).ClientURL(), false)
 		p.sees(t, "team/billing", 3)
 	}
+
+	// Open connections must not hide that new credentials are wrong.
+	login(k.etcd.CA())
+	status("Unknown ", health, "billing")
+	login(c.CA())
+	status("Running 3/3", health, "billing")
 
 	etcdtest.OK(t, c.Member(2).Kill())
 	for _, p := range pods {

@@ -46,6 +46,9 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 	app.Flag("namespace", "Namespace with EtcdCluster objects and their Secrets; can be repeated. Default: all namespaces.").StringsVar(&o.Namespaces)
 	app.Flag("exporter.url", "URL of etcd-monitor.").Default("http://localhost:9379").StringVar(&o.Exporter.URL)
 	app.Flag("exporter.token-file", "File with a token for etcd-monitor, if reading requires one.").StringVar(&o.Exporter.TokenFile)
+	app.Flag("exporter.ca-file", "File with the certificate of the CA that verifies etcd-monitor. Not needed if it is on a loopback address.").StringVar(&o.Exporter.CAFile)
+	app.Flag("exporter.server-name", "Name that the certificate of etcd-monitor must have. Default: the host of its URL.").StringVar(&o.Exporter.ServerName)
+	app.Flag("web.listen-address", "Address for /-/healthy, /-/ready and /metrics of the operator. Default: none.").StringVar(&o.Listen)
 	lease := app.Flag("lease", "Lease that decides which of several instances writes the status of the objects, as NAMESPACE/NAME.").Default("kube-system/etcd-monitor").String()
 	account := app.Flag("service-account", "Directory with the files token and ca.crt for the API server.").Default("/var/run/secrets/kubernetes.io/serviceaccount").String()
 	log := logging.Options{Writer: stderr}

@@ -42,13 +42,18 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *api) version(*question) (any, error) {
+	hash := ""
+	if f := a.Configuration(); f != nil {
+		hash = f.Hash()
+	}
 	return struct {
 		Version   string `json:"version"`
 		Revision  string `json:"revision"`
 		BuildDate string `json:"build_date"`
 		GoVersion string `json:"go_version"`
 		Platform  string `json:"platform"`
-	}{version.Version, version.GetRevision(), version.BuildDate, version.GoVersion, runtime.GOOS + "/" + runtime.GOARCH}, nil
+		Hash      string `json:"configuration_hash,omitempty"`
+	}{version.Version, version.GetRevision(), version.BuildDate, version.GoVersion, runtime.GOOS + "/" + runtime.GOARCH, hash}, nil
 }
 
 // setting is a value of the configuration and its origin.

@@ -1518,6 +1518,15 @@ components:
         network_partition: {type: boolean, description: A member that responds seems to be cut off from the others.}
         split_brain: {type: boolean, nullable: true}
         revision_went_back: {type: boolean, nullable: true, description: 'The revision fell within the last hour, as after a restore or a loss of all data.'}
+        data_comparison:
+          type: object
+          description: The last comparison of the hashes of the members. Absent if there was none, as without --collector.hash.
+          additionalProperties: false
+          required: [time, members]
+          properties:
+            time: {type: string, format: date-time}
+            members: {type: integer, description: How many members could be compared with each other.}
+            differs: {type: boolean, description: Absent if no two members could be compared.}
         alarms:
           type: array
           items: {$ref: '#/components/schemas/Alarm'}
@@ -2374,6 +2383,7 @@ components:
         build_date: {type: string}
         go_version: {type: string}
         platform: {type: string}
+        configuration_hash: {type: string, description: The first 16 digits of the SHA-256 of the configuration file that is active.}
     Setting:
       description: A value of the configuration.
       type: object

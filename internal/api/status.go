@@ -37,6 +37,7 @@ type clusterStatus struct {
 	NetworkPartition bool                 `json:"network_partition"`
 	SplitBrain       *bool                `json:"split_brain"`
 	RevisionWentBack *bool                `json:"revision_went_back"`
+	Comparison       *comparison          `json:"data_comparison,omitempty"`
 	Alarms           []alarmStatus        `json:"alarms"`
 	RaftTerm         *uint64              `json:"raft_term"`
 	Version          *string              `json:"version"`
@@ -48,6 +49,20 @@ type clusterStatus struct {
 	Errors           []endpointError      `json:"errors"`
 	Unavailable      gaps                 `json:"unavailable"`
 	LastCheck        time.Time            `json:"last_check"`
+}
+
+// comparison is the last comparison of the members' data.
+type comparison struct {
+	Time    time.Time `json:"time"`
+	Members int       `json:"members"`
+	Differs *bool     `json:"differs,omitempty"`
+}
+
+func comparisonOf(r *fleet.HashReport) *comparison {
+	if r == nil {
+		return nil
+	}
+	return &comparison{Time: timeOf(r.At), Members: cluster.Comparable(r.Hashes), Differs: r.Mismatch.Ptr()}
 }
 
 type reason struct {
@@ -108,7 +123,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: gaps{}, LastCheck: timeOf(v.Start),
 	}
 	s.VersionFindings, s.Upgrades = diagnose.Versions(view)
-	s.BlindSpots = diagnose.BlindSpotsOf(view)
+	s.BlindSpots, s.Comparison = diagnose.BlindSpotsOf(view), comparisonOf(view.Hash)
 	g := &s.Unavailable
 	why := cmp.Or(v.QuorumUnknown.Help(), "it could not be determined")
 	s.HasQuorum, s.HasLeader = known(g, "has_quorum", v.HasQuorum, why), known(g, "has_leader", v.HasLeader, why)

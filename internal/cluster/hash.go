@@ -9,6 +9,23 @@ type Hash struct {
 	CompactRevision int64 // the hash depends on it as well
 }
 
+// Comparable returns the largest number of hashes that can be compared with each other, or 0 if no
+// two can.
+func Comparable(hashes []Hash) int {
+	counts := map[[2]int64]int{}
+	most := 0
+	for _, h := range hashes {
+		at := [2]int64{h.Revision, h.CompactRevision}
+		counts[at]++
+		most = max(most, counts[at])
+	}
+
+	if most < 2 {
+		return 0
+	}
+	return most
+}
+
 // Diverged reports whether members hold different data at the same revision.
 // Hashes are comparable only if both the revision and the compact revision match.
 // The result is unknown if no two hashes are comparable.

@@ -18,6 +18,9 @@ import (
 // MaxFile is the maximum size of a file, in bytes.
 const MaxFile = 1 << 20
 
+// MaxClusters is the maximum number of clusters in it.
+const MaxClusters = maxBlocks
+
 // Limits for parsing, so that a file that is not a configuration cannot use much memory or
 // time. Real configurations have 5 levels, and one with a thousand clusters needs less than
 // half of maxNodes.

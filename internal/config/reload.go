@@ -2,6 +2,7 @@ package config
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
@@ -13,6 +14,17 @@ func (f *File) Changed(path string) bool {
 	data, err := textfile.ReadRegular(path, MaxFile)
 	return err == nil && sha256.Sum256(data) != f.c.sum
 }
+
+// Hash identifies the content of the file that f was loaded from.
+func (f *File) Hash() string { return hex.EncodeToString(f.c.sum[:hashLength]) }
+
+// HashOf returns the Hash that a file with this content has.
+func HashOf(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:hashLength])
+}
+
+const hashLength = 8
 
 // AtStart lists the keys that differ in next, but only take effect after a restart.
 func (f *File) AtStart(next *File) []string {

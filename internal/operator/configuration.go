@@ -1,10 +1,12 @@
 package operator
 
 import (
+	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -15,8 +17,14 @@ import (
 type target struct {
 	v1alpha1.EtcdCluster
 
-	secret map[string][]byte // nil if it names none
-	fault  error             // why it is not monitored; nil if it is
+	secret *secret // nil if it names none, or that was never read
+	unread unread  // why the Secret could not be read the last time
+	fault  error   // why it is not monitored; nil if it is
+
+	// The other fields are set when it is published.
+	remarks     []string  // the warnings of the configuration about it
+	version     int       // of the first configuration that has it like this
+	publishedAt time.Time // of that configuration
 }
 
 // label is the cluster's name in etcd-monitor.
@@ -68,11 +76,11 @@ func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 		return entry, nil
 	}
 	keep := func(section, key, from string) {
-		content := t.secret[from]
-		if len(content) == 0 {
+		content := t.secret.files[from]
+		if content == nil {
 			return
 		}
-		name := t.label() + "/" + from
+		name := t.secret.path(t.label(), from)
 		files[name] = content
 		if entry[section] == nil {
 			entry[section] = map[string]string{}
@@ -82,7 +90,7 @@ func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 	keep("tls", "ca_file", "ca.crt")
 	keep("tls", "cert_file", "tls.crt")
 	keep("tls", "key_file", "tls.key")
-	if user := strings.TrimSpace(string(t.secret["username"])); user != "" {
+	if user := t.secret.Username; user != "" {
 		entry["auth"] = map[string]string{"username": user}
 		keep("auth", "password_file", "password")
 	}
@@ -95,21 +103,28 @@ func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 // configFile is the name of the exporter's configuration file in the volume.
 const configFile = "etcd-monitor.yml"
 
+// secretsFile says which Secrets the volume has, by cluster. No namespace has a dot in its name.
+const secretsFile = "secrets.json"
+
 // configuration returns the files of the volume: the configuration in base with the targets
 // added to its list of clusters, and the credentials of the targets. Targets with a fault
 // are left out. own is the number of clusters in base, which come first.
 func configuration(base []byte, targets []*target) (files map[string][]byte, own int, err error) {
 	files = map[string][]byte{}
-	entries := []map[string]any{}
+	entries, secrets := []map[string]any{}, map[string]*secret{}
 	for _, t := range targets {
 		if t.fault != nil {
 			continue
 		}
 		var entry map[string]any
 		if entry, t.fault = t.entry(files); t.fault == nil {
-			entries = append(entries, entry)
+			entries, secrets[t.label()] = append(entries, entry), t.secret
 		}
 	}
+	if files[secretsFile], err = json.Marshal(secrets); err != nil {
+		return nil, 0, err
+	}
+
 	var document, added yaml.Node
 	if err := errors.Join(yaml.Unmarshal(base, &document), added.Encode(entries)); err != nil {
 		return nil, 0, err

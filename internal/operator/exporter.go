@@ -3,14 +3,19 @@ package operator
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/webclient"
 )
@@ -19,6 +24,9 @@ import (
 type Exporter struct {
 	URL       string // such as http://localhost:9379
 	TokenFile string // with a bearer token; "" if it requires none
+	// CAFile verifies its certificate, which must be for ServerName or else for the host of the
+	// URL. Without it, the certificate is not verified.
+	CAFile, ServerName string
 }
 
 // answer is what the exporter's API says about a cluster. Nil means unknown.
@@ -44,6 +52,10 @@ type answer struct {
 		IsLearner  bool     `json:"is_learner"`
 		Lag        *uint64  `json:"raft_lag_entries"`
 	} `json:"members"`
+	Comparison *struct {
+		Differs *bool `json:"differs"`
+		Members int   `json:"members"`
+	} `json:"data_comparison"`
 	Errors     *float64 `json:"error_rate"`
 	Thresholds []struct {
 		Name  string  `json:"name"`
@@ -64,12 +76,55 @@ type client struct {
 // An observation without a quorum takes five seconds.
 const exporterTimeout = 15 * time.Second
 
-func newClient(e Exporter) *client {
+func newClient(e Exporter, log *slog.Logger) (*client, error) {
+	address, err := url.Parse(e.URL)
+	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+		return nil, fmt.Errorf("--exporter.url: %q is not a URL such as http://localhost:9379", e.URL)
+	}
+	e.URL = strings.TrimSuffix(e.URL, "/")
+
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.Proxy = nil
-	// Only this pod can listen on its loopback address, and the certificate is for others.
-	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // see above
-	return &client{e, webclient.New(transport, exporterTimeout, 16<<20)}
+	transport.Proxy, transport.MaxIdleConnsPerHost = nil, 2*reporters
+	if transport.TLSClientConfig, err = e.tlsConfig(address); err != nil {
+		return nil, err
+	}
+
+	// Only this pod can listen on its loopback address.
+	ip := net.ParseIP(address.Hostname())
+	if local := address.Hostname() == "localhost" || ip.IsLoopback(); !local && e.CAFile == "" {
+		log.Warn("the exporter is not verified, and its token can be intercepted: use https and --exporter.ca-file", "host", address.Host)
+	}
+	return &client{e, webclient.New(transport, exporterTimeout, 16<<20)}, nil
+}
+
+func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
+	switch {
+	case e.CAFile == "" && e.ServerName != "":
+		return nil, errors.New("--exporter.server-name needs --exporter.ca-file")
+	case e.CAFile == "":
+		return &tls.Config{InsecureSkipVerify: true}, nil //nolint:gosec // newClient warns if that matters.
+	case address.Scheme != "https":
+		return nil, errors.New("--exporter.ca-file needs an --exporter.url that begins with https")
+	}
+
+	pem, err := textfile.ReadRegular(e.CAFile, config.MaxFile)
+	if err != nil {
+		return nil, fmt.Errorf("--exporter.ca-file: %w", err)
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("--exporter.ca-file: %s has no certificate in the format PEM", e.CAFile)
+	}
+	return &tls.Config{RootCAs: authorities, ServerName: e.ServerName}, nil
+}
+
+// configurationHash returns the hash of the configuration that the exporter runs.
+func (c *client) configurationHash(ctx context.Context) (string, error) {
+	var version struct {
+		Hash string `json:"configuration_hash"`
+	}
+	err := c.get(ctx, "/api/v1/version", &version)
+	return version.Hash, err
 }
 
 // cluster returns what is known about a cluster; errNotLoaded if it is not monitored yet.

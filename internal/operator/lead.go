@@ -22,9 +22,8 @@ const renewal = 10 * time.Second
 // lead reports the status of all objects whenever we hold the lease, until ctx ends.
 func (o *operator) lead(ctx context.Context) {
 	for reported := ""; ctx.Err() == nil; {
-		pause(ctx, retry, nil) // also at first: the exporter is starting
-		var version any
-		err := o.exporter.get(ctx, "/api/v1/version", &version) // without it, another instance knows more
+		pause(ctx, retry, nil)                      // also at first: the exporter is starting
+		_, err := o.exporter.configurationHash(ctx) // without it, another instance knows more
 		if err == nil {
 			err = o.term(ctx)
 		}
@@ -62,7 +61,7 @@ func (o *operator) term(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-elected:
 			o.Logger.Info("this instance writes the status of the objects")
-			(&reporter{operator: o}).report(ctx)
+			o.report(ctx)
 		}
 	})
 	elector.Run(ctx)

@@ -3,23 +3,18 @@ package operator
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
 )
 
 var (
@@ -37,41 +32,78 @@ type objects struct {
 
 // watchAll begins to copy the objects that the operator needs.
 func (o *operator) watchAll(ctx context.Context) (err error) {
-	if o.clusters, err = o.watch(ctx, clusterResource, func() { background.Wake(o.changed) }); err == nil {
-		o.inspections, err = o.watch(ctx, inspectionResource, func() {})
+	reportSoon := func(key string) {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.reportSoon(key)
 	}
+
+	o.clusters, err = o.watch(ctx, clusterResource, nil, func(cluster *unstructured.Unstructured) {
+		o.toLoad.Add(keyOf(cluster))
+		reportSoon(keyOf(cluster))
+	})
+	if err != nil {
+		return err
+	}
+
+	index := cache.Indexers{byCluster: func(object any) ([]string, error) {
+		return []string{inspectedKey(object.(*unstructured.Unstructured))}, nil
+	}}
+	o.inspections, err = o.watch(ctx, inspectionResource, index, func(i *unstructured.Unstructured) { reportSoon(inspectedKey(i)) })
 	return err
 }
 
 // watch begins to copy objects, until ctx ends. It calls changed when one appears, changes
 // or goes, but not when only its status changes.
-func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, changed func()) (*objects, error) {
+func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, index cache.Indexers, changed func(*unstructured.Unstructured)) (*objects, error) {
 	copied := &objects{began: time.Now()}
 	for _, namespace := range o.Namespaces {
-		informer := dynamicinformer.NewFilteredDynamicInformer(o.api, resource, namespace, 0, cache.Indexers{}, nil).Informer()
+		informer := dynamicinformer.NewFilteredDynamicInformer(o.reader, resource, namespace, 0, maps.Clone(index), nil).Informer()
 		denied := new(atomic.Bool)
-		if err := informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
+		noteError := func(ctx context.Context, r *cache.Reflector, err error) {
 			denied.Store(apierrors.IsForbidden(err) || apierrors.IsNotFound(err))
 			cache.DefaultWatchErrorHandler(ctx, r, err) // logs it
-		}); err != nil {
-			return nil, err
 		}
-		if _, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-			AddFunc:    func(any) { changed() },
-			DeleteFunc: func(any) { changed() },
-			UpdateFunc: func(before, after any) {
-				a, b := before.(*unstructured.Unstructured), after.(*unstructured.Unstructured)
-				if a.GetGeneration() != b.GetGeneration() || !maps.Equal(a.GetAnnotations(), b.GetAnnotations()) {
-					changed()
-				}
-			},
-		}); err != nil {
+
+		_, err := informer.AddEventHandler(onChange(changed))
+		if err = errors.Join(err, informer.SetWatchErrorHandlerWithContext(noteError), informer.SetTransform(withoutManagedFields)); err != nil {
 			return nil, err
 		}
 		copied.informers, copied.denied = append(copied.informers, informer), append(copied.denied, denied)
 		o.running.Go(func() { informer.RunWithContext(ctx) })
 	}
 	return copied, nil
+}
+
+// withoutManagedFields drops the largest part of an object, which we do not use. An update
+// without it leaves it as it is.
+func withoutManagedFields(object any) (any, error) {
+	if o, ok := object.(*unstructured.Unstructured); ok {
+		o.SetManagedFields(nil)
+	}
+	return object, nil
+}
+
+func onChange(changed func(*unstructured.Unstructured)) cache.ResourceEventHandler {
+	appearedOrWent := func(object any) {
+		if missed, ok := object.(cache.DeletedFinalStateUnknown); ok {
+			object = missed.Obj
+		}
+		if o, ok := object.(*unstructured.Unstructured); ok {
+			changed(o)
+		}
+	}
+
+	return cache.ResourceEventHandlerFuncs{
+		AddFunc:    appearedOrWent,
+		DeleteFunc: appearedOrWent,
+		UpdateFunc: func(before, after any) {
+			a, b := before.(*unstructured.Unstructured), after.(*unstructured.Unstructured)
+			if a.GetUID() != b.GetUID() || a.GetGeneration() != b.GetGeneration() || !maps.Equal(a.GetAnnotations(), b.GetAnnotations()) {
+				changed(b)
+			}
+		},
+	}
 }
 
 // startGrace is how long a refused list may still be a mistake of an API server that is
@@ -108,33 +140,27 @@ func (o *objects) get(key string) *unstructured.Unstructured {
 	return nil
 }
 
-// secrets reads the Secrets that objects name, one by one: it needs no right to list them. It
-// keeps their content, for when the API server does not respond or a Secret is replaced.
-type secrets struct {
-	api  dynamic.Interface
-	kept map[string]map[string][]byte // by namespace/name
+// byCluster is the index of inspections by the key of their cluster.
+const byCluster = "cluster"
+
+// about returns the inspections of the cluster with that key.
+func (o *objects) about(key string) []*unstructured.Unstructured {
+	var list []*unstructured.Unstructured
+	for _, informer := range o.informers {
+		found, _ := informer.GetIndexer().ByIndex(byCluster, key) // It fails only if there is no such index.
+		for _, object := range found {
+			list = append(list, object.(*unstructured.Unstructured))
+		}
+	}
+	return list
 }
 
-// errUnreachable: the API server did not say whether there is such a Secret.
-var errUnreachable = errors.New("the API server does not respond")
+func keyOf(object *unstructured.Unstructured) string {
+	return object.GetNamespace() + "/" + object.GetName()
+}
 
-// read returns the content of a Secret.
-func (s *secrets) read(ctx context.Context, namespace, name string) (map[string][]byte, error) {
-	key := namespace + "/" + name
-	object, err := s.api.Resource(secretResource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
-	switch content, ok := s.kept[key]; {
-	case err == nil:
-	case ok:
-		return content, nil
-	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
-		return nil, err
-	default:
-		return nil, fmt.Errorf("%w: %w", errUnreachable, err)
-	}
-	var secret corev1.Secret
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &secret); err != nil {
-		return nil, fmt.Errorf("the Secret %s: %w", name, err)
-	}
-	s.kept[key] = secret.Data
-	return secret.Data, nil
+// inspectedKey returns the key of the cluster that an inspection names.
+func inspectedKey(inspection *unstructured.Unstructured) string {
+	name, _, _ := unstructured.NestedString(inspection.Object, "spec", "clusterName")
+	return inspection.GetNamespace() + "/" + name
 }

@@ -1,27 +1,23 @@
 // Package operator connects etcd-monitor with Kubernetes: it turns EtcdCluster objects into
 // the configuration of the exporter in the same pod, and what the exporter's API says into
 // the status of the objects.
+//
+// Each object takes its own way through three stages, so that none can hold up another:
+//
+//   - load.go reads an object with its Secret, and makes a target of it.
+//   - publish.go writes the configuration with all targets to the exporter's volume.
+//   - report.go writes the status of the object and of its inspections.
 package operator
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"k8s.io/client-go/util/workqueue"
 )
 
 // Options of Run.
@@ -33,27 +29,39 @@ type Options struct {
 	Volume     string       // directory that the exporter reads, see ConfigFile
 	Exporter   Exporter
 	Lease      Lease
+	Listen     string // address for the health endpoints and the metrics; "" for none
 }
+
+// queue has keys of objects, as namespace/name.
+type queue = workqueue.TypedRateLimitingInterface[string]
 
 type operator struct {
 	Options
 
-	api                   dynamic.Interface
+	// Each client has a rate limit of its own, so that statuses and Secrets do not wait for each other.
+	reader, writer dynamic.Interface
+
 	exporter              *client
 	clusters, inspections *objects
 	volume                volume
-	secrets               secrets
+	metrics               *metrics
+	interval              time.Duration // see defaultInterval
 	running               sync.WaitGroup
-	changed               chan struct{} // an object appeared, changed or went
-	written               chan struct{} // one appeared or went, and the configuration has it
+	toLoad                queue
+	loadedMore            chan struct{} // receives a value when loaded has changed
 
-	mu      sync.Mutex // guards what follows
-	targets []*target  // those of the last configuration, by label; they never change
+	mu        sync.Mutex         // guards what follows; a target in a map is never changed
+	loaded    map[string]*target // by label
+	outdated  bool               // loaded has changed since it was last published
+	published map[string]*target // as in the configuration, or with a fault; nil before the first one
+	versions  versions           // of the configuration
+	rejection error              // why the last configuration was not written
+	reporter  *reporter          // nil unless this instance holds the lease
 }
 
-// interval is how often Secrets and the configuration file are read, and the status of all
-// clusters is determined.
-const interval = 10 * time.Second
+// defaultInterval is how often the configuration file is read. So are Secrets, and the status of
+// clusters, unless there are too many for that.
+const defaultInterval = 10 * time.Second
 
 // retry is the pause after something failed.
 const retry = 2 * time.Second
@@ -61,23 +69,84 @@ const retry = 2 * time.Second
 // Run keeps the configuration of the exporter up to date, until ctx ends. Among several
 // instances, one also writes the status of the objects.
 func Run(ctx context.Context, options Options) error {
-	api, err := dynamic.NewForConfig(options.API)
+	reader, err := dynamic.NewForConfig(options.API)
 	if err != nil {
 		return err
 	}
-	o := &operator{
-		Options: options, api: api, exporter: newClient(options.Exporter), volume: volume{dir: options.Volume},
-		secrets: secrets{api: api, kept: map[string]map[string][]byte{}}, changed: make(chan struct{}, 1), written: make(chan struct{}, 1),
+	writer, err := dynamic.NewForConfig(options.API)
+	if err != nil {
+		return err
 	}
+	o, err := newOperator(options, reader, writer)
+	if err != nil {
+		return err
+	}
+
 	defer o.running.Wait()
 	ctx, end := context.WithCancel(ctx)
 	defer end()
+	if err := o.serve(ctx); err != nil {
+		return err
+	}
+	if err := o.start(ctx); err != nil {
+		return err
+	}
+	o.lead(ctx)
+	return nil
+}
+
+func newOperator(options Options, reader, writer dynamic.Interface) (*operator, error) {
+	exporter, err := newClient(options.Exporter, options.Logger)
+	if err != nil {
+		return nil, err
+	}
+
+	o := &operator{
+		Options: options, reader: reader, writer: writer, exporter: exporter, volume: volume{dir: options.Volume},
+		interval: defaultInterval, loadedMore: make(chan struct{}, 1), loaded: map[string]*target{},
+	}
+	o.metrics = newMetrics(o)
+	return o, nil
+}
+
+// start begins to turn the objects into the configuration, until ctx ends.
+func (o *operator) start(ctx context.Context) error {
+	o.toLoad = o.newQueue(ctx)
 	if err := o.watchAll(ctx); err != nil {
 		return err
 	}
-	o.running.Go(func() { o.lead(ctx) })
-	o.configure(ctx)
+
+	before, err := o.volume.secrets()
+	if err != nil {
+		o.Logger.Warn("the Secrets of the last configuration cannot be used", "err", err)
+	}
+	work(&o.running, o.toLoad, loaders, func(key string) { o.load(ctx, key, before[key]) })
+	o.running.Go(func() { o.keepPublishing(ctx) })
 	return nil
+}
+
+// newQueue returns a queue that ends with ctx. What has failed is repeated after a second at first.
+func (o *operator) newQueue(ctx context.Context) queue {
+	q := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](o.interval/10, 6*o.interval))
+	context.AfterFunc(ctx, q.ShutDown)
+	return q
+}
+
+// work starts workers that handle the keys of a queue until it ends. No two get the same key at
+// the same time.
+func work(group *sync.WaitGroup, q queue, workers int, handle func(key string)) {
+	for range workers {
+		group.Go(func() {
+			for {
+				key, ended := q.Get()
+				if ended {
+					return
+				}
+				handle(key)
+				q.Done(key)
+			}
+		})
+	}
 }
 
 // pause waits for that long, unless it is woken or ctx ends.
@@ -87,74 +156,4 @@ func pause(ctx context.Context, d time.Duration, woken <-chan struct{}) {
 	case <-woken:
 	case <-time.After(d):
 	}
-}
-
-// configure writes the configuration whenever something has changed, until ctx ends.
-func (o *operator) configure(ctx context.Context) {
-	for reported := ""; ctx.Err() == nil; {
-		next, text := interval, ""
-		if err := o.write(ctx); err != nil {
-			next, text = retry, err.Error()
-			if text != reported && !errors.Is(err, errIncomplete) { // which client-go logs
-				o.Logger.Error("the configuration was not updated", "err", err)
-			}
-		}
-		reported = text
-		pause(ctx, next, o.changed)
-	}
-}
-
-// errIncomplete: the API server has not listed all objects yet.
-var errIncomplete = errors.New("the objects are not known yet")
-
-// write writes the configuration with all objects. It changes nothing unless they are known.
-func (o *operator) write(ctx context.Context) error {
-	if !o.clusters.complete() {
-		return errIncomplete
-	}
-	base, err := textfile.ReadRegular(o.Config, config.MaxFile)
-	if err != nil {
-		return err
-	}
-	targets, err := o.read(ctx)
-	if err != nil {
-		return err
-	}
-	if err := o.volume.write(base, targets); err != nil {
-		return err
-	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if len(targets) != len(o.targets) {
-		background.Wake(o.written)
-	}
-	o.targets = targets
-	return nil
-}
-
-// read returns the objects, with their Secrets, by label.
-func (o *operator) read(ctx context.Context) ([]*target, error) {
-	ctx, cancel := context.WithTimeout(ctx, interval)
-	defer cancel()
-	var targets []*target
-	o.clusters.each(func(object *unstructured.Unstructured) {
-		t := &target{}
-		t.fault = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &t.EtcdCluster)
-		t.Namespace, t.Name = object.GetNamespace(), object.GetName()
-		targets = append(targets, t)
-	})
-	slices.SortFunc(targets, func(a, b *target) int { return strings.Compare(a.label(), b.label()) })
-	used := map[string]bool{}
-	for _, t := range targets {
-		name := secretName(&t.EtcdCluster)
-		if name == "" || t.fault != nil {
-			continue
-		}
-		used[t.Namespace+"/"+name] = true
-		if t.secret, t.fault = o.secrets.read(ctx, t.Namespace, name); errors.Is(t.fault, errUnreachable) {
-			return nil, fmt.Errorf("%s: %w", t.label(), t.fault)
-		}
-	}
-	maps.DeleteFunc(o.secrets.kept, func(key string, _ map[string][]byte) bool { return !used[key] })
-	return targets, nil
 }

@@ -3,168 +3,233 @@ package operator
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net"
 	"reflect"
-	"strings"
+	"slices"
 	"sync"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 )
 
-// reporter writes the status of the objects.
+const (
+	// reporters is how many clusters each queue asks for at a time. The exporter takes seconds
+	// to answer for one that does not respond.
+	reporters = 16
+	// reportsPerSecond limits how often the status of unchanged objects is determined. Each time,
+	// the exporter observes the cluster.
+	reportsPerSecond = 30
+	// maxSilent is how many times in a row the exporter may fail to respond before the status says
+	// so, and another instance takes over. It may be restarting.
+	maxSilent = 8
+	// writeTimeout is the timeout of a request that changes an object, including its wait for the
+	// rate limit.
+	writeTimeout = 30 * time.Second
+)
+
+// reporter writes the status of the objects, while this instance holds the lease.
 type reporter struct {
 	*operator
 
-	late map[string]int // rounds in a row in which the exporter did not know a cluster, by label
+	// An object that has changed does not wait behind all those whose turn it is.
+	changed, regular queue
+
+	exporterMu sync.Mutex // guards the fields below
+	hash       string     // of the exporter's configuration
+	silent     error      // why the exporter has not responded for maxSilent times
 }
 
-// enough is how many times in a row the exporter may fail to respond or to know a cluster
-// before the status says so: it may be restarting, or loading its configuration.
-const enough = 4
+// reportSoon has the status of a cluster and its inspections written. The caller holds mu.
+func (o *operator) reportSoon(key string) {
+	if o.reporter != nil {
+		o.reporter.changed.Add(key)
+	}
+}
 
 // report writes the status of all objects again and again, until ctx ends or the exporter no
 // longer responds.
-func (r *reporter) report(ctx context.Context) {
-	for silent := 0; ctx.Err() == nil && silent < enough; {
-		next := interval
-		var version any
-		err := r.exporter.get(ctx, "/api/v1/version", &version)
-		if err != nil {
-			silent++
-			next = retry
-		} else {
-			silent = 0
+func (o *operator) report(ctx context.Context) {
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+
+	r := &reporter{operator: o, changed: o.newQueue(ctx), regular: o.newQueue(ctx)}
+	o.setReporter(r)
+	defer o.setReporter(nil)
+
+	for failures, started := 0, false; ctx.Err() == nil; pause(ctx, o.interval/10, nil) {
+		hash, err := o.exporter.configurationHash(ctx)
+		if failures++; err == nil {
+			failures = 0
+			r.noteExporter(hash, nil)
 		}
-		if silent == 0 || silent == enough {
-			r.round(ctx, err)
+		if failures == maxSilent {
+			r.noteExporter("", err)
+			r.farewell(ctx)
+			return
 		}
-		if len(r.late) > 0 {
-			next = retry
+
+		if err == nil && !started {
+			started = true
+			for _, key := range o.keys() {
+				r.regular.Add(key)
+			}
+			work(&workers, r.changed, reporters, func(key string) { r.reconcile(ctx, key, r.changed) })
+			work(&workers, r.regular, reporters, func(key string) { r.reconcile(ctx, key, r.regular) })
 		}
-		pause(ctx, next, r.written)
 	}
 }
 
-// parallel is how many clusters to ask for at a time.
-const parallel = 8
-
-// round writes the status of all objects once. If the exporter does not respond, silent is
-// the error.
-func (r *reporter) round(ctx context.Context, silent error) {
-	r.mu.Lock()
-	targets := r.targets
-	r.mu.Unlock()
-	answers, errs := make([]*answer, len(targets)), make([]error, len(targets))
-	places := make(chan struct{}, parallel)
-	var asking sync.WaitGroup
-	for i, t := range targets {
-		if errs[i] = silent; silent != nil || t.fault != nil {
-			continue
-		}
-		places <- struct{}{}
-		asking.Go(func() {
-			answers[i], errs[i] = r.exporter.cluster(ctx, t.label())
-			<-places
-		})
-	}
-	asking.Wait()
-	late, known := map[string]int{}, map[string]*answer{}
-	for i, t := range targets {
-		if errors.Is(errs[i], errNotLoaded) {
-			if late[t.label()] = r.late[t.label()] + 1; late[t.label()] < enough {
-				continue
-			}
-		}
-		object := r.clusters.get(t.label())
-		if object == nil || ctx.Err() != nil {
-			continue
-		}
-		known[t.label()] = answers[i]
-		now := *t
-		now.Status = v1alpha1.EtcdClusterStatus{}
-		if before, ok := object.Object["status"].(map[string]any); ok {
-			// An error means that another program wrote it: then the new one replaces it.
-			_ = runtime.DefaultUnstructuredConverter.FromUnstructured(before, &now.Status)
-		}
-		status := now.status(answers[i], errs[i])
-		r.save(ctx, clusterResource, object, &status)
-	}
-	r.late = late
-	r.inspect(ctx, targets, known)
+func (o *operator) setReporter(r *reporter) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.reporter = r
 }
 
-// inspect creates the inspections that the annotations of the clusters turn on, deletes those
-// that they no longer do, and writes the status of all others. known has the answers by label;
-// it lacks the clusters whose status did not change either.
-func (r *reporter) inspect(ctx context.Context, targets []*target, known map[string]*answer) {
-	wanted, clusters := map[string]*unstructured.Unstructured{}, map[string]*target{}
-	for _, t := range targets {
-		clusters[t.label()] = t
-		for feature := range features(&t.EtcdCluster) {
-			wanted[t.label()+"-"+feature] = inspection(&t.EtcdCluster, feature)
-		}
+func (r *reporter) noteExporter(hash string, silent error) {
+	r.exporterMu.Lock()
+	defer r.exporterMu.Unlock()
+	r.hash, r.silent = hash, silent
+}
+
+// farewell marks the health of all clusters as unknown, in case that no other instance takes over.
+func (r *reporter) farewell(ctx context.Context) {
+	for _, key := range r.keys() {
+		r.reconcile(ctx, key, r.regular)
 	}
-	for name, object := range wanted {
-		if ctx.Err() == nil && r.inspections.get(name) == nil {
-			_, err := r.api.Resource(inspectionResource).Namespace(object.GetNamespace()).Create(ctx, object, metav1.CreateOptions{})
-			if err != nil && !apierrors.IsAlreadyExists(err) {
-				r.Logger.Error("cannot create an inspection", "name", name, "err", err)
-			}
-		}
-	}
-	r.inspections.each(func(object *unstructured.Unstructured) {
-		var i v1alpha1.EtcdInspection
-		if ctx.Err() != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &i) != nil {
-			return
-		}
-		cluster := clusters[i.Namespace+"/"+i.Spec.ClusterName]
-		if cluster != nil && metav1.IsControlledBy(&i, cluster) && wanted[i.Namespace+"/"+i.Name] == nil {
-			if err := r.api.Resource(inspectionResource).Namespace(i.Namespace).Delete(ctx, i.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-				r.Logger.Error("cannot delete an inspection", "name", i.Namespace+"/"+i.Name, "err", err)
-			}
-			return
-		}
-		if a, ok := known[i.Namespace+"/"+i.Spec.ClusterName]; ok || cluster == nil {
-			status := inspect(&i, cluster, a)
-			r.save(ctx, inspectionResource, object, &status)
+}
+
+// keys returns those of all clusters, and of those that inspections name.
+func (o *operator) keys() []string {
+	var keys []string
+	o.clusters.each(func(object *unstructured.Unstructured) { keys = append(keys, keyOf(object)) })
+	o.inspections.each(func(object *unstructured.Unstructured) {
+		if key := inspectedKey(object); o.clusters.get(key) == nil {
+			keys = append(keys, key)
 		}
 	})
+	return keys
 }
 
-// inspection returns a new EtcdInspection of a cluster, which is deleted with the cluster.
-func inspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructured {
-	i := &unstructured.Unstructured{Object: map[string]any{
-		"spec": map[string]any{"clusterName": c.Name, "inspectionType": feature, "inspectionProvider": "etcd-monitor"},
-	}}
-	i.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("EtcdInspection"))
-	i.SetNamespace(c.Namespace)
-	i.SetName(c.Name + "-" + feature)
-	label := strings.TrimRight(c.Name[:min(len(c.Name), 63)], "-.") // no label is longer
-	i.SetLabels(map[string]string{"cluster": label, "inspectionType": feature})
-	owner := metav1.NewControllerRef(c, v1alpha1.GroupVersion.WithKind("EtcdCluster"))
-	owner.BlockOwnerDeletion = nil // it needs more rights
-	i.SetOwnerReferences([]metav1.OwnerReference{*owner})
-	return i
-}
+// errEarly means that nothing can be said about an object yet, but soon.
+var errEarly = errors.New("it is too early for a status")
 
-// save writes the status of an object if it has changed. A conflict is no error: the next
-// round has the newer object.
-func (r *reporter) save(ctx context.Context, resource schema.GroupVersionResource, object *unstructured.Unstructured, status any) {
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(status)
-	if err == nil {
-		if reflect.DeepEqual(object.Object["status"], any(content)) {
-			return
+// reconcile writes the status of a cluster and of its inspections, and plans their next turn. from
+// is the queue of this one.
+func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
+	if ctx.Err() != nil {
+		return
+	}
+
+	err := r.write(ctx, key)
+	switch {
+	case errors.Is(err, errEarly):
+		from.AddAfter(key, r.interval/10)
+	case apierrors.IsConflict(err): // Our copy of the object was outdated.
+		from.AddRateLimited(key)
+	case err != nil && ctx.Err() == nil:
+		if from.NumRequeues(key) == 0 {
+			r.Logger.Error("cannot write a status", "cluster", key, "err", err)
 		}
-		object = object.DeepCopy() // others read it, too
-		object.Object["status"] = content
-		_, err = r.api.Resource(resource).Namespace(object.GetNamespace()).UpdateStatus(ctx, object, metav1.UpdateOptions{})
+		r.metrics.errors.WithLabelValues("write_status").Inc()
+		from.AddRateLimited(key)
+	default:
+		from.Forget(key)
+		if r.clusters.get(key) != nil {
+			r.regular.AddAfter(key, spread(r.interval, r.count(), reportsPerSecond))
+		}
 	}
-	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) && ctx.Err() == nil {
-		r.Logger.Error("cannot write a status", "resource", resource.Resource, "name", object.GetNamespace()+"/"+object.GetName(), "err", err)
+}
+
+func (o *operator) count() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.loaded)
+}
+
+// write writes the status of a cluster and of its inspections.
+func (r *reporter) write(ctx context.Context, key string) error {
+	object := r.clusters.get(key)
+	if object == nil && !r.clusters.complete() {
+		return errEarly
 	}
+	if object == nil {
+		return r.inspect(ctx, key, nil, nil)
+	}
+
+	t, a, err := r.ask(ctx, object)
+	if errors.Is(err, errEarly) {
+		return err
+	}
+
+	if before, ok := object.Object["status"].(map[string]any); ok {
+		// An error means that another program wrote it: then the new one replaces it.
+		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(before, &t.Status)
+	}
+	t.remarks = append(slices.Clone(t.remarks), r.createInspections(ctx, t)...)
+	status := t.status(a, err)
+	return errors.Join(r.save(ctx, clusterResource, object, &status), r.inspect(ctx, key, t, a))
+}
+
+// ask returns a copy of the target of an object, and what the exporter says about it. An answer is
+// never about the endpoints or the credentials that the object had before.
+func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (*target, *answer, error) {
+	r.exporterMu.Lock()
+	hash, silent := r.hash, r.silent
+	r.exporterMu.Unlock()
+
+	r.mu.Lock()
+	published, rejection := r.published[keyOf(object)], r.rejection
+	current := published != nil && published.UID == object.GetUID() && published.Generation == object.GetGeneration()
+	loaded := current && r.versions.has(hash, published)
+	r.mu.Unlock()
+
+	switch {
+	case !current && rejection != nil:
+		return decode(object), nil, fmt.Errorf("%w: the operator cannot write the configuration, see its log", errNotLoaded)
+	case !current:
+		return nil, nil, errEarly
+	}
+
+	t := new(*published)
+	if t.fault != nil || silent != nil {
+		return t, nil, silent
+	}
+
+	var a *answer
+	err := errNotLoaded
+	if loaded {
+		a, err = r.exporter.cluster(ctx, t.label())
+	}
+
+	// The exporter needs a moment for a new configuration, and for a restart.
+	_, down := errors.AsType[*net.OpError](err)
+	if down || ctx.Err() != nil || errors.Is(err, errNotLoaded) && time.Since(t.publishedAt) < r.interval {
+		return nil, nil, errEarly
+	}
+	return t, a, err
+}
+
+// save writes the status of an object if it has changed.
+func (r *reporter) save(ctx context.Context, resource schema.GroupVersionResource, object *unstructured.Unstructured, status any) error {
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(status)
+	if err != nil || reflect.DeepEqual(object.Object["status"], any(content)) {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	object = object.DeepCopy() // Others read it, too.
+	object.Object["status"] = content
+	_, err = r.writer.Resource(resource).Namespace(object.GetNamespace()).UpdateStatus(ctx, object, metav1.UpdateOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
 }

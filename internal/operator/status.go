@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,10 +32,11 @@ func healthy(a *answer) metav1.ConditionStatus {
 // status returns the status of an EtcdCluster: the answer of the exporter, or the error why
 // there is none. It depends on the previous status only for the times of its conditions.
 func (t *target) status(a *answer, err error) v1alpha1.EtcdClusterStatus {
-	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: t.Status.Conditions}
+	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: slices.Clone(t.Status.Conditions)}
 	set := func(kind string, is metav1.ConditionStatus, reason, message string) {
 		condition(&s.Conditions, metav1.Condition{Type: kind, Status: is, Reason: reason, Message: message, ObservedGeneration: t.Generation})
 	}
+	t.secretCondition(&s.Conditions)
 	switch {
 	case t.fault != nil:
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.fault.Error())
@@ -44,18 +47,47 @@ func (t *target) status(a *answer, err error) v1alpha1.EtcdClusterStatus {
 		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", err.Error())
 		return s
 	}
-	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", "In etcd-monitor, the cluster has the name "+t.label()+".")
+
 	s.ServiceName = endpoints(&t.EtcdCluster)[0] // a valid configuration has one
 	if err != nil {
+		set(v1alpha1.ConditionMonitored, metav1.ConditionUnknown, "NoResponse", "etcd-monitor does not respond: "+err.Error())
 		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NoResponse", "etcd-monitor does not respond: "+err.Error())
 		return s
 	}
+
+	sentences := slices.Concat([]string{"In etcd-monitor, the cluster has the name " + t.label() + "."}, t.ignored(), t.remarks)
+	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", strings.Join(sentences, " "))
 	s.Phase = cmp.Or(phases[a.State], v1alpha1.PhaseUnknown)
 	reason := s.Phase
 	if len(a.Reasons) > 0 {
 		reason = cmp.Or(a.Reasons[0].Alert, reason)
 	}
 	set(v1alpha1.ConditionHealthy, healthy(a), reason, a.Summary)
+	t.addMembers(&s, a)
+	return s
+}
+
+// secretCondition says whether the credentials in use are those that the Secret has now. An object
+// that names no Secret has no such condition.
+func (t *target) secretCondition(list *[]metav1.Condition) {
+	c := metav1.Condition{Type: v1alpha1.ConditionSecretCurrent, Status: metav1.ConditionFalse, Reason: t.unread.reason, Message: t.unread.text, ObservedGeneration: t.Generation}
+	switch {
+	case t.secret == nil && t.unread.reason == "":
+		meta.RemoveStatusCondition(list, c.Type)
+		return
+	case t.unread.reason == "":
+		c.Status, c.Reason, c.Message = metav1.ConditionTrue, "Read", "The Secret "+t.secret.Name+" was read."
+	case t.unread.reason == "Unreadable":
+		c.Status = metav1.ConditionUnknown
+	}
+
+	if t.secret != nil && c.Status != metav1.ConditionTrue {
+		c.Message += ". An earlier copy stays in use, but a new pod of etcd-monitor will not have it."
+	}
+	condition(list, c)
+}
+
+func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *answer) {
 	urls, well := externalURLs(&t.EtcdCluster), 0
 	for _, m := range a.Members {
 		member := v1alpha1.EtcdMember{MemberID: m.ID, Name: m.Name, State: m.State, IsLearner: m.IsLearner}
@@ -74,7 +106,6 @@ func (t *target) status(a *answer, err error) v1alpha1.EtcdClusterStatus {
 	if len(s.Members) > 0 {
 		s.HealthyMembers = fmt.Sprintf("%d/%d", well, len(s.Members))
 	}
-	return s
 }
 
 // decimal returns a hexadecimal ID as kstone writes it.
@@ -89,11 +120,18 @@ func decimal(id string) string {
 // condition sets a condition. If only the latencies in its message are new, the old message
 // stays: a slow disk would change the object in each round.
 func condition(list *[]metav1.Condition, c metav1.Condition) {
+	if len(c.Message) > maxMessage {
+		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "") + "..."
+	}
 	if old := meta.FindStatusCondition(*list, c.Type); old != nil && old.Status == c.Status && old.Reason == c.Reason &&
 		latency.ReplaceAllString(old.Message, "") == latency.ReplaceAllString(c.Message, "") {
 		c.Message = old.Message
 	}
 	meta.SetStatusCondition(list, c)
 }
+
+// maxMessage is the length to which a message is cut. The API server rejects a status with one
+// of more than 32 KiB.
+const maxMessage = 4 << 10
 
 var latency = regexp.MustCompile(`[0-9]+ (ms|seconds)`)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -44,7 +45,7 @@ func TestStatus(t *testing.T) {
 		{"not known", named("x", nil, "a:1"), `{"state": "unknown", "summary": "Why?", "reasons": [{}]}`, nil, "Unknown", "", "True", "Unknown", "Valid", "Unknown", "Why?", ""},
 		{"wrong", wrong, "", nil, "Unknown", "", "False", "Unknown", "Invalid", "NotMonitored", "endpoints: wrong", ""},
 		{"not loaded", named("x", nil, "a:1"), "", errNotLoaded, "Unknown", "", "False", "Unknown", "NotLoaded", "NotMonitored", errNotLoaded.Error(), ""},
-		{"silent", named("x", nil, "a:1"), "", errors.New("refused"), "Unknown", "", "True", "Unknown", "Valid", "NoResponse", "etcd-monitor does not respond: refused", ""},
+		{"silent", named("x", nil, "a:1"), "", errors.New("refused"), "Unknown", "", "Unknown", "Unknown", "NoResponse", "NoResponse", "etcd-monitor does not respond: refused", ""},
 	} {
 		var a *answer
 		if tt.answer != "" {
@@ -97,6 +98,7 @@ func TestLatenciesChangeNothing(t *testing.T) {
 }
 
 func TestInspections(t *testing.T) {
+	const two = `"members": [{"name": "m1", "raft_lag_entries": 0}, {"name": "m2", "raft_lag_entries": 5000}]`
 	const limit = `"thresholds": [{"name": "watchers", "value": 1}, {"name": "max_error_ratio", "value": 0.05}]`
 	for _, tt := range []struct{ kind, answer, phase, message string }{
 		{"healthy", `{"state": "healthy", "summary": "Fine."}`, "Passed", "Fine."},
@@ -109,7 +111,11 @@ func TestInspections(t *testing.T) {
 		{"request", `{"error_rate": 0.06, ` + limit + `}`, "Failed", "More than 5 % of the requests fail."},
 		{"request", `{"error_rate": null, ` + limit + `}`, "Unknown", "The metrics of the members do not say yet how many requests fail."},
 		{"request", `{"error_rate": 0.06}`, "Unknown", "There is no limit for requests that fail (max_error_rate)."},
-		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5000}]}`, "Passed", "All members have the same changes."},
+		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": false}}`, "Passed", "No member is behind, and all voting members had the same data at the last comparison."},
+		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": true}}`, "Failed", "The members have different data."},
+		{"consistency", `{` + two + `, "data_comparison": {"members": 0}}`, "Unknown", "The data of only 0 of 2 voting members could be compared. If authentication is enabled, that needs the role root."},
+		{"consistency", `{` + two + `}`, "Unknown", "No member is behind, but their data were not compared. That needs --collector.hash in extraArgs of the chart."},
+		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 0}]}`, "Unknown", "The data were not compared, because there is only one voting member."},
 		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5001}, {"name": "m2"}]}`, "Failed", "More than 5000 changes behind: m1."},
 		{"consistency", twoOfThree, "Unknown", "Not all members respond: m3."},
 		{"consistency", `{}`, "Unknown", "No member responds."},
@@ -136,5 +142,24 @@ func TestFeatures(t *testing.T) {
 	c.Annotations = map[string]string{v1alpha1.FeatureAnnotation: "healthy=true, alarm=false,request,backup=true,consistency=true"}
 	if got := features(c); !reflect.DeepEqual(got, map[string]bool{"healthy": true, "consistency": true}) {
 		t.Error(got)
+	}
+}
+
+// Nothing in an object is ignored without a word, and no word is too long for the API server.
+func TestIgnored(t *testing.T) {
+	c := named("x", map[string][]byte{"password": []byte("p")}, "a:1")
+	c.Annotations = map[string]string{
+		v1alpha1.FeatureAnnotation: "healthy=true,backup=false,alarms=true", v1alpha1.SecretAnnotation: "other", v1alpha1.AddressAnnotation: "b:1",
+	}
+	message := func() string {
+		return meta.FindStatusCondition(c.status(parse(t, twoOfThree), nil).Conditions, v1alpha1.ConditionMonitored).Message
+	}
+	if got := message(); strings.Count(got, "is ignored") != 4 || !strings.Contains(got, `"alarms=true"`) {
+		t.Error(got)
+	}
+
+	c.Annotations[v1alpha1.FeatureAnnotation] = strings.Repeat("x,", 10_000)
+	if n := len(message()); n > 32<<10 {
+		t.Errorf("%d bytes", n)
 	}
 }

@@ -2,14 +2,13 @@ package operator
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -51,17 +50,25 @@ func (v *volume) write(base []byte, targets []*target) error {
 	if err != nil {
 		return errors.Join(err, v.reject(base))
 	}
-	if err := v.check(alone); err != nil {
+	if _, err := v.check(alone); err != nil {
+		if _, invalid := errors.AsType[config.Problems](err); !invalid {
+			return err // The volume may be full.
+		}
 		return errors.Join(err, v.reject(alone[configFile]))
 	}
+
+	fit(targets, len(alone[configFile]), own)
 	for {
+		var warnings []config.Warning
 		files, _, err := configuration(base, targets)
 		if err == nil {
-			err = v.check(files)
+			warnings, err = v.check(files)
 		}
 		if err == nil {
+			remark(warnings, own, targets)
 			return v.publish(files)
 		}
+
 		problems, ok := errors.AsType[config.Problems](err)
 		if !ok || !blame(problems, own, targets) {
 			return err
@@ -69,13 +76,41 @@ func (v *volume) write(base []byte, targets []*target) error {
 	}
 }
 
-// check returns the errors that the exporter would have with the files.
-func (v *volume) check(files map[string][]byte) error {
+// check returns the warnings and the errors that the exporter would have with the files.
+func (v *volume) check(files map[string][]byte) (warnings []config.Warning, err error) {
 	dir, err := v.stage(files)
 	if err == nil {
-		_, _, err = config.Load(filepath.Join(dir, configFile), config.Overrides{})
+		_, warnings, err = config.Load(filepath.Join(dir, configFile), config.Overrides{})
 	}
-	return errors.Join(err, os.RemoveAll(dir))
+	return warnings, errors.Join(err, os.RemoveAll(dir))
+}
+
+// secrets returns the Secrets that an earlier process has published, by cluster.
+func (v *volume) secrets() (map[string]*secret, error) {
+	dir := filepath.Join(v.dir, current)
+	text, err := os.ReadFile(filepath.Join(dir, secretsFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var found map[string]*secret
+	if err = cmp.Or(err, json.Unmarshal(text, &found)); err != nil {
+		return nil, err
+	}
+
+	maps.DeleteFunc(found, func(_ string, s *secret) bool { return s == nil })
+	for label, s := range found {
+		s.files = map[string][]byte{}
+		for _, key := range secretKeys {
+			content, err := os.ReadFile(filepath.Join(dir, filepath.FromSlash(s.path(label, key))))
+			switch {
+			case err == nil:
+				s.files[key] = content
+			case !errors.Is(err, fs.ErrNotExist):
+				return nil, err
+			}
+		}
+	}
+	return found, nil
 }
 
 // publish makes the files the current version.
@@ -88,23 +123,43 @@ func (v *volume) publish(files map[string][]byte) error {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	link := filepath.Join(v.dir, current)
-	before, _ := os.Readlink(link) // there is none at first
-	if err := errors.Join(os.Symlink(filepath.Base(dir), link+".next"), os.Rename(link+".next", link)); err != nil {
-		return errors.Join(err, os.Remove(link+".next"), os.RemoveAll(dir))
+	if err := replace(link, func(next string) error { return os.Symlink(filepath.Base(dir), next) }); err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
 	}
 	v.held = files
-	if before == "" {
-		return nil
+	return v.removeAllBut(filepath.Base(dir))
+}
+
+// removeAllBut removes the other versions, also those that a killed process has left.
+func (v *volume) removeAllBut(version string) error {
+	entries, err := os.ReadDir(v.dir)
+	for _, entry := range entries {
+		if name := entry.Name(); strings.HasPrefix(name, "version-") && name != version {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(v.dir, name)))
+		}
 	}
-	return os.RemoveAll(filepath.Join(v.dir, before))
+	return err
+}
+
+// replace replaces a file or a link by the one that create makes, but only if that succeeds. What
+// a killed process has left there is never used.
+func replace(name string, create func(next string) error) error {
+	next := name + ".next"
+	err := os.RemoveAll(next)
+	if err == nil {
+		err = create(next)
+	}
+	if err == nil {
+		return os.Rename(next, name)
+	}
+	return errors.Join(err, os.RemoveAll(next))
 }
 
 // reject replaces only the configuration file, by an invalid one. The exporter still needs
 // the other files.
 func (v *volume) reject(file []byte) error {
 	v.held = nil
-	name := ConfigFile(v.dir)
-	return errors.Join(os.WriteFile(name+".next", file, 0o600), os.Rename(name+".next", name))
+	return replace(ConfigFile(v.dir), func(next string) error { return os.WriteFile(next, file, 0o600) })
 }
 
 // stage writes files to a new directory.
@@ -119,47 +174,4 @@ func (v *volume) stage(files map[string][]byte) (dir string, err error) {
 		}
 	}
 	return dir, nil
-}
-
-// element matches the key of a problem in an element of the list of clusters.
-var element = regexp.MustCompile(`^clusters\[(\d+)\]\.?(.*)`)
-
-// blame gives a fault to the targets that problems are about. If they are about none, there
-// may be too many targets, and the last one gets it. It returns false if all have one
-// already. The configuration has own other clusters before the targets.
-func blame(problems config.Problems, own int, targets []*target) bool {
-	var written []*target
-	for _, t := range targets {
-		if t.fault == nil {
-			written = append(written, t)
-		}
-	}
-	found := false
-	for _, p := range problems {
-		m := element.FindStringSubmatch(p.Key)
-		if m == nil {
-			continue
-		}
-		i, err := strconv.Atoi(m[1])
-		if i -= own; err == nil && i >= 0 && i < len(written) {
-			written[i].fault = errors.Join(written[i].fault, written[i].explain(m[2], p.Message))
-			found = true
-		}
-	}
-	if !found && len(written) > 0 {
-		written[len(written)-1].fault = problems
-		found = true
-	}
-	return found
-}
-
-// directory matches the path of a version.
-var directory = regexp.MustCompile(`\S*/version-\d+/`)
-
-// explain says what is wrong in terms of the object: files are parts of its Secret.
-func (t *target) explain(key, message string) error {
-	if named := directory.ReplaceAllString(message, ""); named != message {
-		return fmt.Errorf("the Secret %s: %s", secretName(&t.EtcdCluster), strings.ReplaceAll(named, t.label()+"/", ""))
-	}
-	return fmt.Errorf("%s: %s", key, message)
 }

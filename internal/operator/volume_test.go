@@ -1,17 +1,21 @@
 package operator
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/big"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -46,9 +50,10 @@ func pair(t *testing.T) (cert, key []byte) {
 // named returns an EtcdCluster team/NAME. secret is the content of its Secret "login", nil
 // for none.
 func named(name string, secret map[string][]byte, endpoints ...string) *target {
-	t := &target{secret: secret}
+	t := &target{}
 	t.Namespace, t.Name, t.Spec.Endpoints = "team", name, endpoints
 	if secret != nil {
+		t.secret = newSecret("login", "1", secret)
 		t.Spec.SecureConfig = &v1alpha1.SecureConfig{TLSSecret: corev1.LocalObjectReference{Name: "login"}}
 	}
 	return t
@@ -89,7 +94,7 @@ func TestConfiguration(t *testing.T) {
 		before := names(v.clusters(t))
 		kstone := named("kstone", nil)
 		kstone.Annotations = map[string]string{"importedAddr": "http://a:1", "extClientURL": "1f:http://b:1, 2:http://c:1", "certName": "other/login"}
-		kstone.secret = map[string][]byte{"username": []byte("monitor\n"), "password": []byte("yes")}
+		kstone.secret = newSecret("login", "1", map[string][]byte{"username": []byte("monitor\n"), "password": []byte("yes")})
 		ok(t, v.write([]byte(base), []*target{
 			named("billing", map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key, "other": key}, "a:2379"), kstone,
 		}))
@@ -99,7 +104,7 @@ func TestConfiguration(t *testing.T) {
 		}
 		clusters = clusters[len(clusters)-2:]
 		c := clusters[0]
-		if c.Endpoints[0] != "https://a:2379" || c.Labels["namespace"] != "team" || !strings.HasSuffix(c.TLS.KeyFile, "/current/team/billing/tls.key") {
+		if c.Endpoints[0] != "https://a:2379" || c.Labels["namespace"] != "team" || !regexp.MustCompile(`/current/team/billing/\w{8}/tls.key$`).MatchString(c.TLS.KeyFile) {
 			t.Errorf("%+v", c)
 		}
 		c = clusters[1]
@@ -127,6 +132,7 @@ func TestFaults(t *testing.T) {
 		{named("x", map[string][]byte{"username": []byte("u")}, "a:1"), "auth.username: needs password_file"},
 		{named("x", map[string][]byte{"cert": cert}, "a:1"), errNoCredentials.Error()},
 		{named(strings.Repeat("x", 130), nil, "a:1"), `name: "team/xxxxxxx`},
+		{named("x", nil, slices.Repeat([]string{"a"}, 60_000)...), "it has too many endpoints"},
 		{unreadable, "unreadable"},
 	} {
 		v := prepared(t, ownCluster)
@@ -168,7 +174,7 @@ func TestInvalidBase(t *testing.T) {
 		if _, _, err := config.Load(ConfigFile(v.dir), config.Overrides{}); err == nil {
 			t.Errorf("%s: the exporter does not notice", base)
 		}
-		if _, err := os.Stat(filepath.Join(v.dir, current, "team/billing/tls.key")); err != nil {
+		if _, err := os.Stat(filepath.Join(v.dir, current, billing.secret.path("team/billing", "tls.key"))); err != nil {
 			t.Error(err)
 		}
 		ok(t, v.write([]byte(ownCluster), []*target{billing}))
@@ -207,7 +213,7 @@ func TestVolume(t *testing.T) {
 		files = append(files, d.Name())
 		return err
 	}))
-	if want := []string{current, configFile, "tls.crt", "tls.key"}; !slices.Equal(files, want) {
+	if want := []string{current, configFile, secretsFile, "tls.crt", "tls.key"}; !slices.Equal(files, want) {
 		t.Errorf("%s, want %s", files, want)
 	}
 	ok(t, Prepare(v.dir, []byte("{}")))
@@ -216,5 +222,54 @@ func TestVolume(t *testing.T) {
 	}
 	if write() == first {
 		t.Error("the credentials are still there")
+	}
+}
+
+// What one object brings must not take the room of all others.
+func TestLargeObjectsGiveWay(t *testing.T) {
+	cert, _ := pair(t)
+	bundle := bytes.Repeat(cert, (1<<20)/len(cert))
+	targets := []*target{named("small", map[string][]byte{"ca.crt": cert}, "a:1"), named("long", nil, slices.Repeat([]string{"a:1"}, 200_000)...)}
+	for i := range 40 {
+		targets = append(targets, named("large"+strconv.Itoa(i), map[string][]byte{"ca.crt": bundle}, "a:1"))
+	}
+
+	fit(targets, 100, 0)
+	if kept := configured(targets); len(kept) != 28 || kept[0].Name != "small" || !strings.Contains(targets[1].fault.Error(), "too long") {
+		t.Errorf("%d are kept, the first is %s; the long one: %v", len(kept), kept[0].Name, targets[1].fault)
+	}
+}
+
+// If there are too many objects, the newest one is left out, whatever its name is.
+func TestNewestGivesWay(t *testing.T) {
+	var targets []*target
+	for i := range config.MaxClusters {
+		targets = append(targets, named(fmt.Sprintf("%s%04d", strings.Repeat("c", 40), i), nil, "https://etcd.example:2379"))
+	}
+	targets[0].CreationTimestamp.Time = time.Now()
+
+	v := prepared(t, ownCluster)
+	ok(t, v.write([]byte(ownCluster), targets))
+	if n := len(v.clusters(t)); n != config.MaxClusters || targets[0].fault == nil {
+		t.Errorf("%d clusters; the newest: %v", n, targets[0].fault)
+	}
+}
+
+// A file whose writing has failed is never renamed, and neither is one that a killed process has left.
+func TestReplace(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	ok(t, os.WriteFile(name, []byte("old"), 0o600))
+	err := replace(name, func(next string) error {
+		ok(t, os.WriteFile(next, []byte("ha"), 0o600))
+		return errors.New("no space")
+	})
+	if text, _ := os.ReadFile(name); err == nil || string(text) != "old" {
+		t.Errorf("%q, %v", text, err)
+	}
+
+	ok(t, os.Symlink("gone", name+".next"))
+	ok(t, replace(name, func(next string) error { return os.Symlink("new", next) }))
+	if to, err := os.Readlink(name); to != "new" {
+		t.Errorf("%q, %v", to, err)
 	}
 }

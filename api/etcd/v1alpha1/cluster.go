@@ -43,8 +43,8 @@ type EtcdClusterSpec struct {
 	// Where the cluster comes from: "imported" is one that exists already.
 	// +kubebuilder:validation:Enum=imported
 	ClusterType string `json:"clusterType,omitempty"`
-	// Client addresses of members, such as https://10.0.0.1:2379. One is enough: the other
-	// members are discovered. Without this field, the addresses come from the annotations
+	// Client addresses of members, such as https://10.0.0.1:2379. One is enough, as the other
+	// members are discovered, unless the Secret has a password. Without this field, the addresses come from the annotations
 	// importedAddr and extClientURL.
 	Endpoints []string `json:"endpoints,omitempty"`
 	// The credentials for etcd. Not needed if it accepts anonymous clients.
@@ -62,13 +62,16 @@ type EtcdClusterSpec struct {
 // SecureConfig has the credentials for a cluster.
 type SecureConfig struct {
 	// A Secret in the namespace of this object, with any of these keys: ca.crt to verify
-	// etcd; tls.crt and tls.key for a client certificate; username and password. Changes are
-	// used within 30 seconds.
+	// etcd; tls.crt and tls.key for a client certificate; username and password. After a
+	// change, etcd-monitor connects anew: within 30 seconds with up to 300 objects, and within
+	// two minutes with 1,000.
 	TLSSecret corev1.LocalObjectReference `json:"tlsSecret,omitempty"`
 }
 
 // The conditions of an EtcdCluster.
 const (
+	// ConditionSecretCurrent is False if the Secret is gone or forbidden, Unknown if it cannot be read.
+	ConditionSecretCurrent = "SecretCurrent"
 	// ConditionMonitored is False if the object or its Secret is wrong.
 	ConditionMonitored = "Monitored"
 	// ConditionHealthy is False if the cluster needs attention, Unknown if that is not known.
@@ -83,18 +86,22 @@ const (
 	PhaseUnknown   = "Unknown"
 )
 
-// EtcdClusterStatus is what etcd-monitor reports about the cluster.
+// EtcdClusterStatus is what etcd-monitor last reported about the cluster. It is not updated while
+// no operator is running.
 type EtcdClusterStatus struct {
-	// Running; Degraded: the cluster works, but needs attention; Unhealthy: it does not serve
-	// requests, or is about to stop; Unknown.
+	// Running: the cluster is healthy; Degraded: the cluster works, but needs attention; Unhealthy: it does not serve
+	// requests, or is about to stop; Unknown: see the conditions.
 	Phase string `json:"phase,omitempty"`
-	// The first of the addresses in use.
+	// The first of the addresses that the object gives.
 	ServiceName string `json:"serviceName,omitempty"`
 	// The number of healthy members and of all, such as 2/3.
 	HealthyMembers string `json:"healthyMembers,omitempty"`
-	// The members, by name.
+	// The members, including learners, by name.
 	Members []EtcdMember `json:"members,omitempty"`
-	// Monitored: whether the object and its Secret are valid. Healthy: whether the cluster is.
+	// Monitored: whether etcd-monitor has loaded this generation of the object; its message also
+	// names what is ignored. Healthy: whether the cluster is, as seen with these endpoints and
+	// credentials. SecretCurrent, if the object names a Secret: whether that could be read; if
+	// not, an earlier copy may be in use.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`

@@ -95,6 +95,8 @@ operator:
   crds: true
   # File in access.secretName with a token for etcd-monitor, if access requires one.
   tokenFile: ""
+  # Port of the operator's health endpoints and metrics.
+  port: 9380
   resources:
     requests: {cpu: 10m, memory: 48Mi}
     limits: {memory: 256Mi}

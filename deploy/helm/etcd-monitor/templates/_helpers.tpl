@@ -6,7 +6,7 @@ alertmanager: {labels: {}}
 backup: {volume: {}}
 config: {}
 dashboards: {labels: {}}
-operator: {namespaces: []}
+operator: {namespaces: [], port: 9380}
 prometheusOperator: {endpoint: {}, labels: {}}
 storage: {file: {}, postgresql: {}}
 tls: {}

@@ -23,7 +23,7 @@ spec:
       {{- include "etcd-monitor.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: http}]
+    - ports: [{port: http}{{ if .Values.operator.enabled }}, {port: operator}{{ end }}]
       {{- with .Values.networkPolicy.from }}
       from:
         {{- toYaml . | nindent 8 }}

@@ -22,6 +22,9 @@
 {{- if and $operator.enabled $onNodes }}
 {{- fail "\n\nThe operator runs in a Deployment, not on every node with etcd: install another release with preset=external for the EtcdCluster objects.\n" }}
 {{- end }}
+{{- if and $operator.enabled (eq (int $operator.port) (int .Values.port)) }}
+{{- fail "\n\nThe operator and etcd-monitor share a pod: give operator.port and port different values.\n" }}
+{{- end }}
 {{- if and $operator.enabled .Values.backup.enabled }}
 {{- fail "\n\nBackups do not include the clusters of EtcdCluster objects: install another release for the operator.\n" }}
 {{- end }}
@@ -189,6 +192,7 @@ spec:
             {{- with $operator.tokenFile }}
             - {{ print "--exporter.token-file=/etc/etcd-monitor/access/" . | toJson }}
             {{- end }}
+            - --web.listen-address=:{{ $operator.port }}
             - --lease={{ .Release.Namespace }}/{{ include "etcd-monitor.name" . }}
             - --service-account=/var/run/secrets/kubernetes.io/serviceaccount
             {{- if not (has "*" $operator.namespaces) }}
@@ -196,6 +200,18 @@ spec:
             - --namespace={{ . }}
             {{- end }}
             {{- end }}
+          ports:
+            - {name: operator, containerPort: {{ $operator.port }}}
+          # A new pod must have all clusters before an old one stops.
+          readinessProbe:
+            httpGet: {path: /-/ready, port: operator}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: {path: /-/healthy, port: operator}
+            periodSeconds: 20
+            timeoutSeconds: 10
+            failureThreshold: 6
           volumeMounts:
             - {name: config, mountPath: /etc/etcd-monitor/config, readOnly: true}
             - {name: clusters, mountPath: /etc/etcd-monitor/clusters}

@@ -51,31 +51,49 @@ var inspections = map[string]func(*answer) (metav1.ConditionStatus, string){
 		}
 		return metav1.ConditionUnknown, "There is no limit for requests that fail (max_error_rate)."
 	},
-	v1alpha1.InspectConsistency: func(a *answer) (metav1.ConditionStatus, string) {
-		for _, r := range a.Reasons {
-			switch r.Code {
-			case "data_inconsistent", "member_data_differs", "revision_went_back", "split_brain", "cluster_id_mismatch":
-				return metav1.ConditionFalse, r.Message
-			}
+	v1alpha1.InspectConsistency: consistency,
+}
+
+// consistency passes only if the hashes of all voting members were compared. Members that have
+// applied the same changes can still have different data.
+func consistency(a *answer) (metav1.ConditionStatus, string) {
+	for _, r := range a.Reasons {
+		switch r.Code {
+		case "data_inconsistent", "member_data_differs", "revision_went_back", "split_brain", "cluster_id_mismatch":
+			return metav1.ConditionFalse, r.Message
 		}
-		var behind, silent []string
-		for _, m := range a.Members {
-			if m.Lag == nil {
-				silent = append(silent, m.Name)
-			} else if *m.Lag > maxLag {
-				behind = append(behind, m.Name)
-			}
+	}
+
+	var behind, silent []string
+	voters := 0
+	for _, m := range a.Members {
+		if !m.IsLearner {
+			voters++
 		}
-		switch {
-		case len(behind) > 0:
-			return metav1.ConditionFalse, fmt.Sprintf("More than %d changes behind: %s.", maxLag, strings.Join(behind, ", "))
-		case len(a.Members) == 0:
-			return metav1.ConditionUnknown, "No member responds."
-		case len(silent) > 0:
-			return metav1.ConditionUnknown, "Not all members respond: " + strings.Join(silent, ", ") + "."
+		if m.Lag == nil {
+			silent = append(silent, m.Name)
+		} else if *m.Lag > maxLag {
+			behind = append(behind, m.Name)
 		}
-		return metav1.ConditionTrue, "All members have the same changes."
-	},
+	}
+
+	switch c := a.Comparison; {
+	case len(behind) > 0:
+		return metav1.ConditionFalse, fmt.Sprintf("More than %d changes behind: %s.", maxLag, strings.Join(behind, ", "))
+	case len(a.Members) == 0:
+		return metav1.ConditionUnknown, "No member responds."
+	case len(silent) > 0:
+		return metav1.ConditionUnknown, "Not all members respond: " + strings.Join(silent, ", ") + "."
+	case voters == 1:
+		return metav1.ConditionUnknown, "The data were not compared, because there is only one voting member."
+	case c == nil:
+		return metav1.ConditionUnknown, "No member is behind, but their data were not compared. That needs --collector.hash in extraArgs of the chart."
+	case c.Differs == nil || c.Members < voters:
+		return metav1.ConditionUnknown, fmt.Sprintf("The data of only %d of %d voting members could be compared. If authentication is enabled, that needs the role root.", c.Members, voters)
+	case *c.Differs:
+		return metav1.ConditionFalse, "The members have different data."
+	}
+	return metav1.ConditionTrue, "No member is behind, and all voting members had the same data at the last comparison."
 }
 
 var results = map[metav1.ConditionStatus]string{

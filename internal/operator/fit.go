@@ -1,0 +1,72 @@
+package operator
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	// maxCredentials limits the files of all Secrets. The chart's volume has 64 MiB, and holds
+	// two versions while one replaces the other.
+	maxCredentials = 28 << 20
+	// page is the unit in which a file takes space there.
+	page = 4 << 10
+	// entryOverhead is more than the keys and the indentation of a cluster in the configuration.
+	entryOverhead = 260
+	// maxEndpoints limits those of all objects together. Each is a node of YAML, and with the other
+	// nodes of 1,000 clusters, they must stay below the limit of the configuration.
+	maxEndpoints = 15_000
+)
+
+// fit gives a fault to the targets for which there is no room, so that they cannot make the whole
+// configuration fail. The largest ones give way, and of too many the newest. The base has that
+// size, and own clusters.
+func fit(targets []*target, base, own int) {
+	evict(targets, maxCredentials, "its Secret is too large: all Secrets together may have 28 MiB", func(t *target) (size int) {
+		if t.secret == nil {
+			return 0
+		}
+		for _, content := range t.secret.files {
+			size += (len(content) + page - 1) / page * page
+		}
+		return size
+	})
+
+	evict(targets, config.MaxFile-base, "its endpoints or its name are too long: the configuration with all clusters may have 1 MiB", func(t *target) int {
+		// Quotes and escapes can take several bytes for one.
+		size := entryOverhead + 6*len(t.label()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
+		if t.secret != nil {
+			size += len(fmt.Sprintf("%q", t.secret.Username))
+		}
+		return size
+	})
+
+	evict(targets, maxEndpoints, "it has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
+	evict(targets, config.MaxClusters-own, fmt.Sprintf("one etcd-monitor monitors at most %d clusters", config.MaxClusters), func(*target) int { return 1 })
+}
+
+// evict gives a fault to targets until the sizes of the others add up to at most the limit.
+func evict(targets []*target, limit int, why string, sizeOf func(*target) int) {
+	sizes := map[*target]int{}
+	var candidates []*target
+	for _, t := range targets {
+		if t.fault == nil {
+			sizes[t], candidates = sizeOf(t), append(candidates, t)
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b *target) int {
+		return cmp.Or(cmp.Compare(sizes[a], sizes[b]), a.CreationTimestamp.Compare(b.CreationTimestamp.Time))
+	})
+
+	total := 0
+	for _, t := range candidates {
+		if total += sizes[t]; total > limit {
+			t.fault = errors.New(why)
+		}
+	}
+}

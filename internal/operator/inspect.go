@@ -1,0 +1,97 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+)
+
+// createInspections creates the inspections that the annotation of a cluster turns on. It returns
+// a remark for the cluster's status about each one that cannot be created.
+func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []string) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+
+	for _, feature := range slices.Sorted(maps.Keys(features(&t.EtcdCluster))) {
+		wanted := inspection(&t.EtcdCluster, feature)
+		if existing := r.inspections.get(keyOf(wanted)); existing != nil {
+			if question(existing) != question(wanted) {
+				remarks = append(remarks, fmt.Sprintf("The inspection %s was not created, because one with that name asks something else.", wanted.GetName()))
+			}
+			continue
+		}
+
+		_, err := r.writer.Resource(inspectionResource).Namespace(t.Namespace).Create(ctx, wanted, metav1.CreateOptions{})
+		if err != nil && !apierrors.IsAlreadyExists(err) {
+			r.metrics.errors.WithLabelValues("create_inspection").Inc()
+			remarks = append(remarks, fmt.Sprintf("The inspection %s cannot be created: %v.", wanted.GetName(), err))
+		}
+	}
+	return remarks
+}
+
+// question returns the cluster and the type of an inspection.
+func question(i *unstructured.Unstructured) [2]string {
+	kind, _, _ := unstructured.NestedString(i.Object, "spec", "inspectionType")
+	return [2]string{inspectedKey(i), kind}
+}
+
+// inspect deletes the inspections of a cluster that its annotation no longer turns on, and writes
+// the status of all others. t is nil if there is no such cluster, and a if it has no answer.
+func (r *reporter) inspect(ctx context.Context, key string, t *target, a *answer) error {
+	var errs []error
+	for _, object := range r.inspections.about(key) {
+		var i v1alpha1.EtcdInspection
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &i); err != nil {
+			errs = append(errs, fmt.Errorf("inspection %s: %w", object.GetName(), err))
+			continue
+		}
+
+		feature, ours := strings.CutPrefix(i.Name, i.Spec.ClusterName+"-")
+		if t != nil && metav1.IsControlledBy(&i, t) && (!ours || !features(&t.EtcdCluster)[feature]) {
+			errs = append(errs, r.deleteInspection(ctx, &i))
+			continue
+		}
+
+		status := inspect(&i, t, a)
+		errs = append(errs, r.save(ctx, inspectionResource, object, &status))
+	}
+	return errors.Join(errs...)
+}
+
+func (r *reporter) deleteInspection(ctx context.Context, i *v1alpha1.EtcdInspection) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	err := r.writer.Resource(inspectionResource).Namespace(i.Namespace).Delete(ctx, i.Name, metav1.DeleteOptions{})
+	if err != nil && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("delete the inspection %s: %w", i.Name, err)
+	}
+	return nil
+}
+
+// inspection returns a new EtcdInspection of a cluster, which is deleted with the cluster.
+func inspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructured {
+	i := &unstructured.Unstructured{Object: map[string]any{
+		"spec": map[string]any{"clusterName": c.Name, "inspectionType": feature, "inspectionProvider": "etcd-monitor"},
+	}}
+	i.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("EtcdInspection"))
+	i.SetNamespace(c.Namespace)
+	i.SetName(c.Name + "-" + feature)
+
+	label := strings.TrimRight(c.Name[:min(len(c.Name), 63)], "-.") // no label is longer
+	i.SetLabels(map[string]string{"cluster": label, "inspectionType": feature})
+	owner := metav1.NewControllerRef(c, v1alpha1.GroupVersion.WithKind("EtcdCluster"))
+	owner.BlockOwnerDeletion = nil // it needs more rights
+	i.SetOwnerReferences([]metav1.OwnerReference{*owner})
+	return i
+}

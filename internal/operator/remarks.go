@@ -1,0 +1,39 @@
+package operator
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+)
+
+// ignored returns a sentence for each part of an object or its Secret that has no effect.
+func (t *target) ignored() []string {
+	var list []string
+	say := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+
+	annotated := t.Annotations[v1alpha1.SecretAnnotation]
+	namespace, _, qualified := strings.Cut(annotated, "/")
+	switch named := t.Spec.SecureConfig != nil && t.Spec.SecureConfig.TLSSecret.Name != ""; {
+	case annotated != "" && named:
+		say("The annotation %s is ignored, because spec.secureConfig names a Secret.", v1alpha1.SecretAnnotation)
+	case qualified && namespace != t.Namespace:
+		say("The namespace in the annotation %s is ignored: only Secrets in %s are read.", v1alpha1.SecretAnnotation, t.Namespace)
+	}
+
+	if t.secret != nil && t.secret.Username == "" && t.secret.files["password"] != nil {
+		say("The password in the Secret is ignored, because there is no username.")
+	}
+	if len(t.Spec.Endpoints) > 0 && t.Annotations[v1alpha1.AddressAnnotation] != "" {
+		say("The annotation %s is ignored, because there are spec.endpoints.", v1alpha1.AddressAnnotation)
+	}
+
+	for pair := range strings.SplitSeq(t.Annotations[v1alpha1.FeatureAnnotation], ",") {
+		pair = strings.TrimSpace(pair)
+		name, value, _ := strings.Cut(pair, "=")
+		if pair != "" && value != "false" && (inspections[name] == nil || value != "true") {
+			say("%q in the annotation %s is ignored: use healthy, alarm, request or consistency, with =true.", pair, v1alpha1.FeatureAnnotation)
+		}
+	}
+	return list
+}

@@ -1,0 +1,57 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+)
+
+// serve serves the health endpoints and the metrics, until ctx ends.
+func (o *operator) serve(ctx context.Context) error {
+	if o.Listen == "" {
+		return nil
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", o.Listen)
+	if err != nil {
+		return fmt.Errorf("--web.listen-address: %w", err)
+	}
+
+	server := &http.Server{Handler: o.handler(), ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	o.running.Go(func() {
+		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			o.Logger.Error("health endpoints and metrics are no longer served", "err", err)
+		}
+	})
+	return nil
+}
+
+func (o *operator) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(o.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 8}))
+	mux.HandleFunc("GET /-/healthy", func(w http.ResponseWriter, _ *http.Request) {
+		o.count() // It does not return if the operator is deadlocked.
+		_, _ = fmt.Fprintln(w, "The operator is running.")
+	})
+	mux.HandleFunc("GET /-/ready", o.ready)
+	return mux
+}
+
+// ready fails until the exporter's volume has the clusters, so that a new pod does not replace an
+// old one before. It never fails again: the exporter is needed most when the API server is down.
+func (o *operator) ready(w http.ResponseWriter, _ *http.Request) {
+	o.mu.Lock()
+	published := o.published != nil
+	o.mu.Unlock()
+
+	if !published {
+		http.Error(w, "The configuration with all EtcdClusters has not been written yet. If this lasts, see the log.", http.StatusServiceUnavailable)
+		return
+	}
+	_, _ = fmt.Fprintln(w, "The configuration has all EtcdClusters.")
+}
