@@ -72,8 +72,8 @@ spec:
                 type: string
               endpoints:
                 description: |-
-                  Client addresses of members, such as https://10.0.0.1:2379. One is enough: the other
-                  members are discovered. Without this field, the addresses come from the annotations
+                  Client addresses of members, such as https://10.0.0.1:2379. One is enough, as the other
+                  members are discovered, unless the Secret has a password. Without this field, the addresses come from the annotations
                   importedAddr and extClientURL.
                 items:
                   type: string
@@ -85,8 +85,9 @@ spec:
                   tlsSecret:
                     description: |-
                       A Secret in the namespace of this object, with any of these keys: ca.crt to verify
-                      etcd; tls.crt and tls.key for a client certificate; username and password. Changes are
-                      used within 30 seconds.
+                      etcd; tls.crt and tls.key for a client certificate; username and password. After a
+                      change, etcd-monitor connects anew: within 30 seconds with up to 300 objects, and within
+                      two minutes with 1,000.
                     properties:
                       name:
                         default: ""
@@ -118,12 +119,16 @@ spec:
                 type: string
             type: object
           status:
-            description: EtcdClusterStatus is what etcd-monitor reports about the
-              cluster.
+            description: |-
+              EtcdClusterStatus is what etcd-monitor last reported about the cluster. It is not updated while
+              no operator is running.
             properties:
               conditions:
-                description: 'Monitored: whether the object and its Secret are valid.
-                  Healthy: whether the cluster is.'
+                description: |-
+                  Monitored: whether etcd-monitor has loaded this generation of the object; its message also
+                  names what is ignored. Healthy: whether the cluster is, as seen with these endpoints and
+                  credentials. SecretCurrent, if the object names a Secret: whether that could be read; if
+                  not, an earlier copy may be in use.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -186,7 +191,7 @@ spec:
                 description: The number of healthy members and of all, such as 2/3.
                 type: string
               members:
-                description: The members, by name.
+                description: The members, including learners, by name.
                 items:
                   description: EtcdMember is a member of the cluster.
                   properties:
@@ -216,11 +221,11 @@ spec:
                 type: array
               phase:
                 description: |-
-                  Running; Degraded: the cluster works, but needs attention; Unhealthy: it does not serve
-                  requests, or is about to stop; Unknown.
+                  Running: the cluster is healthy; Degraded: the cluster works, but needs attention; Unhealthy: it does not serve
+                  requests, or is about to stop; Unknown: see the conditions.
                 type: string
               serviceName:
-                description: The first of the addresses in use.
+                description: The first of the addresses that the object gives.
                 type: string
             type: object
         type: object

@@ -68,7 +68,8 @@ spec:
                 description: |-
                   healthy: the cluster is, with all its members. alarm: no alarm is active. request: not
                   too many requests fail (max_error_rate in etcd-monitor's configuration). consistency:
-                  the members have the same data.
+                  no member is behind, and all voting members had the same data when they were last compared.
+                  That is Unknown unless etcd-monitor runs with --collector.hash.
                 enum:
                 - healthy
                 - alarm
