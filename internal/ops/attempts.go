@@ -99,11 +99,17 @@ func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, 
 var errNotOurs = errors.New("the record of the last remedies cannot be read; to delete it, use `etcd-monitor remedies reset`")
 
 // Forget removes the record of the last remedies, so that policies which were stopped can act
-// again.
-func (c *Cluster) Forget(ctx context.Context) error {
+// again. It takes the lock, because a remedy that is running would write the record back.
+func (c *Cluster) Forget(ctx context.Context) (err error) {
 	if _, err := c.Look(ctx); err != nil {
 		return err
 	}
+	lock, err := c.lock(ctx, "reset remedies")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.release(context.WithoutCancel(ctx))) }()
+
 	return c.within(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		if _, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(attemptsKey)}); err != nil {
 			return err

@@ -271,3 +271,17 @@ func TestRequests(t *testing.T) {
 		}
 	}
 }
+
+// etcd gives a member that is added again within the same second the ID of the removed one.
+func TestAddAgainAtOnce(t *testing.T) {
+	t.Parallel()
+	c := open(t, etcdtest.New(t, etcdtest.Options{Members: 1}), "alice")
+	_, err := c.Look(t.Context())
+	etcdtest.OK(t, err)
+
+	for range 3 {
+		id, err := c.addLearner(t.Context(), "again", []string{"http://127.0.0.1:1"})
+		etcdtest.OK(t, err)
+		etcdtest.OK(t, c.removeMember(t.Context(), id))
+	}
+}

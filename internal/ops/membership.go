@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -43,11 +44,18 @@ func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	var id cluster.ID
-	err := c.insist(ctx, func(ctx context.Context, conn *etcd.Conn) error {
+	add := func(ctx context.Context, conn *etcd.Conn) error {
 		resp, err := conn.Cluster.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: peerURLs, IsLearner: true})
 		id = cluster.ID(resp.GetMember().GetID())
 		return err
-	})
+	}
+
+	// etcd derives the ID from the peer URLs and the second. If a member got it and was removed
+	// within that second, etcd rejects the ID with this error.
+	err := c.insist(ctx, add)
+	if errors.Is(err, rpctypes.ErrMemberNotFound) && etcd.Sleep(ctx, time.Second) {
+		err = c.insist(ctx, add)
+	}
 	if errors.Is(err, rpctypes.ErrPeerURLExist) { // perhaps added by an earlier attempt whose response was lost
 		f, looked := c.look(ctx)
 		for _, l := range f.List {

@@ -113,7 +113,7 @@ var actions = map[string]action{
 // move the leadership.
 func (a action) command(c *Case, member cluster.ID) string {
 	v := &c.View.Verdict
-	text := "etcd-monitor ctl" + c.flags(v.Cluster) + " " + a.words
+	text := "etcd-monitor ctl " + c.flags(v.Cluster) + " " + a.words
 	if member != everybody {
 		text += " " + member.String()
 	}

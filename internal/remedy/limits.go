@@ -108,7 +108,7 @@ func failedTooOften(c *Case) []obstacle {
 }
 
 func (c *Case) resetCommand() string {
-	return "etcd-monitor remedies reset" + c.flags(c.View.Verdict.Cluster)
+	return "etcd-monitor remedies reset " + c.flags(c.View.Verdict.Cluster)
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -86,11 +86,11 @@ const maxLockAge = 15 * time.Minute
 // the future must not hide that for long.
 func leftBehind(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
 
-// flags returns the flags with which a command finds the cluster, with a space in front.
+// flags returns the flags with which a command finds the cluster.
 func (s *Settings) flags(cluster string) string {
-	return " --config.file=" + config.ShellQuote(s.File) + " --cluster=" + config.ShellQuote(cluster)
+	return "--config.file=" + config.ShellQuote(s.File) + " --cluster=" + config.ShellQuote(cluster)
 }
 
 func (s *Settings) unlockCommand(cluster string) string {
-	return "etcd-monitor ctl" + s.flags(cluster) + " unlock"
+	return "etcd-monitor ctl " + s.flags(cluster) + " unlock"
 }
