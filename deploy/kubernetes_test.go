@@ -54,7 +54,7 @@ func (k *controlPlane) accepts(t *testing.T) {
 		k.apply(t, string(read(t, file)), strict...)
 	}
 	everything := []string{
-		"template", "etcd-monitor", chart, "--set=endpoints={https://10.0.0.1:2379}", "--set=prometheusOperator.enabled=true", "--set=prometheusOperator.nativeRules=true",
+		"template", "etcd-monitor", chart, "--namespace=kube-system", "--set=endpoints={https://10.0.0.1:2379}", "--set=prometheusOperator.enabled=true", "--set=prometheusOperator.nativeRules=true",
 		"--set-json=alertmanager.receivers=" + `{"critical": {"pagerdutyConfigs": [{"routingKey": {"name": "pagerduty", "key": "key"}}]}, "watchdog": {"webhookConfigs": [{"url": "https://watchdog.example.com"}]}}`,
 		"--set=alertmanager.labels.team=infra",
 	}
@@ -67,13 +67,13 @@ func (k *controlPlane) accepts(t *testing.T) {
 		{"--set-file=alertmanager.config=../rules/alertmanager.yml"},
 		{"--set=operator.enabled=true", "--set=operator.namespaces={*}"},
 	} {
-		k.apply(t, k.helm(t, append([]string{"template", "etcd-monitor", chart, "--set=endpoints={https://10.0.0.1:2379}"}, values...)...), strict...)
+		k.apply(t, k.helm(t, append([]string{"template", "etcd-monitor", chart, "--namespace=kube-system", "--set=endpoints={https://10.0.0.1:2379}"}, values...)...), strict...)
 	}
 	// Legal names that YAML would take for a boolean or a number, or that are as
 	// long as possible.
 	k.kubectl(t, "create", "namespace", "123")
 	for _, release := range []string{"no", strings.Repeat("n", 53)} {
-		k.apply(t, k.helm(t, "template", release, chart, "--set=endpoints={https://10.0.0.1:2379}", "--set=replicas=1",
+		k.apply(t, k.helm(t, "template", release, chart, "--namespace=123", "--set=endpoints={https://10.0.0.1:2379}", "--set=replicas=1",
 			"--set=storage.file.enabled=true", "--set=backup.enabled=true", "--set=backup.volume.persistentVolumeClaim.claimName=backup",
 			"--set-string=tls.secretName=1,storage.postgresql.secretName=2,access.secretName=3,access.webConfig=a: b #c",
 			"--set-string=priorityClassName=4,storage.file.storageClassName=5,alertmanager.namespace=123", "--set-file=alertmanager.config=../rules/alertmanager.yml",

@@ -78,7 +78,9 @@ func templated(t *testing.T, only string, values ...string) ([]byte, error) {
 func TestManifestsAreTheChart(t *testing.T) {
 	same := func(name, only string, values ...string) {
 		// Versions of Helm differ in the blank lines after a document.
-		text := regexp.MustCompile(`\n+(---\n|$)`).ReplaceAll(template(t, only, values...), []byte("\n$1"))
+		text := regexp.MustCompile(`\n+(---\n|$)`).ReplaceAll(template(t, only, append(values, "--namespace=default")...), []byte("\n$1"))
+		// They are for any namespace, which kubectl is given. The hints are about Helm's values.
+		text = regexp.MustCompile(`(?m)^(  namespace: default|# No .*helm template.*)\n`).ReplaceAll(text, nil)
 		head := "# Generated from the Helm chart by `make manifests`. See docs/kubernetes.md.\n"
 		golden(t, "kubernetes/"+name+".yaml", append([]byte(head), text...))
 	}
@@ -169,8 +171,8 @@ func TestChartHoldsAlertmanagerConfig(t *testing.T) {
 
 // Grafana's sidecar may look for dashboards in one namespace only.
 func TestChartDashboardsNamespace(t *testing.T) {
-	for _, want := range []string{"", "cattle-dashboards"} {
-		made := objects(t, template(t, "dashboards.yaml", "preset=kubeadm", "dashboards.enabled=true", "dashboards.namespace="+want))["ConfigMap"]
+	for value, want := range map[string]string{"": "own", "cattle-dashboards": "cattle-dashboards"} {
+		made := objects(t, template(t, "dashboards.yaml", "preset=kubeadm", "dashboards.enabled=true", "--namespace=own", "dashboards.namespace="+value))["ConfigMap"]
 		if got, _ := in[object](t, made, "metadata")["namespace"].(string); got != want {
 			t.Errorf("the dashboards are in the namespace %q, want %q", got, want)
 		}

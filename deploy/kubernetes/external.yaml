@@ -61,6 +61,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     app.kubernetes.io/name: etcd-monitor
@@ -91,6 +92,9 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/part-of: etcd-monitor
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -116,6 +120,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+          workingDir: /tmp
           ports:
             - {name: http, containerPort: 9379}
           # Neither depends on etcd: if that is down, a restart would not help.
@@ -136,8 +144,11 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/etcd-monitor/config, readOnly: true}
             - {name: tls, mountPath: /etc/etcd-monitor/tls, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: etcd-monitor}
         - name: tls
           secret: {secretName: etcd-monitor-tls, defaultMode: 0440}
+        - name: tmp
+          emptyDir: {}

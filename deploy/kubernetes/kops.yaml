@@ -40,6 +40,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     app.kubernetes.io/name: etcd-monitor
@@ -70,6 +71,7 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -96,6 +98,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+          workingDir: /tmp
           ports:
             - {name: http, containerPort: 9379}
           # Neither depends on etcd: if that is down, a restart would not help.
@@ -119,6 +125,7 @@ spec:
             - {name: tls-crt, mountPath: /etc/etcd-monitor/tls/tls.crt, readOnly: true}
             - {name: tls-key, mountPath: /etc/etcd-monitor/tls/tls.key, readOnly: true}
             - {name: hosts, mountPath: /etc/hosts, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: etcd-monitor}
@@ -130,3 +137,5 @@ spec:
           hostPath: {path: /srv/kubernetes/kube-apiserver/etcd-client.key, type: File}
         - name: hosts
           hostPath: {path: /etc/hosts, type: File}
+        - name: tmp
+          emptyDir: {}

@@ -31,6 +31,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     app.kubernetes.io/name: etcd-monitor
@@ -61,6 +62,7 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -87,6 +89,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+          workingDir: /tmp
           ports:
             - {name: http, containerPort: 9379}
           # Neither depends on etcd: if that is down, a restart would not help.
@@ -109,6 +115,7 @@ spec:
             - {name: ca-crt, mountPath: /etc/etcd-monitor/tls/ca.crt, readOnly: true}
             - {name: tls-crt, mountPath: /etc/etcd-monitor/tls/tls.crt, readOnly: true}
             - {name: tls-key, mountPath: /etc/etcd-monitor/tls/tls.key, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: etcd-monitor}
@@ -118,3 +125,5 @@ spec:
           hostPath: {path: /etc/kubernetes/pki/etcd/healthcheck-client.crt, type: File}
         - name: tls-key
           hostPath: {path: /etc/kubernetes/pki/etcd/healthcheck-client.key, type: File}
+        - name: tmp
+          emptyDir: {}

@@ -33,6 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     app.kubernetes.io/name: etcd-monitor
@@ -63,6 +64,7 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -89,6 +91,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+          workingDir: /tmp
           ports:
             - {name: http, containerPort: 9379}
           # Neither depends on etcd: if that is down, a restart would not help.
@@ -111,6 +117,7 @@ spec:
             - {name: ca-crt, mountPath: /etc/etcd-monitor/tls/ca.crt, readOnly: true}
             - {name: tls-crt, mountPath: /etc/etcd-monitor/tls/tls.crt, readOnly: true}
             - {name: tls-key, mountPath: /etc/etcd-monitor/tls/tls.key, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: etcd-monitor}
@@ -120,3 +127,5 @@ spec:
           hostPath: {path: /var/lib/rancher/rke2/server/tls/etcd/client.crt, type: File}
         - name: tls-key
           hostPath: {path: /var/lib/rancher/rke2/server/tls/etcd/client.key, type: File}
+        - name: tmp
+          emptyDir: {}

@@ -34,6 +34,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     app.kubernetes.io/name: etcd-monitor
@@ -64,6 +65,7 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -91,6 +93,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+          workingDir: /tmp
           ports:
             - {name: http, containerPort: 9379}
           # Neither depends on etcd: if that is down, a restart would not help.
@@ -113,6 +119,7 @@ spec:
             - {name: ca-crt, mountPath: /etc/etcd-monitor/tls/ca.crt, readOnly: true}
             - {name: tls-crt, mountPath: /etc/etcd-monitor/tls/tls.crt, readOnly: true}
             - {name: tls-key, mountPath: /etc/etcd-monitor/tls/tls.key, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: etcd-monitor}
@@ -122,3 +129,5 @@ spec:
           hostPath: {path: /system/secrets/etcd/admin.crt, type: ""}
         - name: tls-key
           hostPath: {path: /system/secrets/etcd/admin.key, type: ""}
+        - name: tmp
+          emptyDir: {}

@@ -101,6 +101,18 @@ operator:
     requests: {cpu: 10m, memory: 48Mi}
     limits: {memory: 256Mi}
 
+# Replaces "etcd-monitor" in the names of objects and in the label app.kubernetes.io/name.
+# In a dependency, the default is its alias.
+nameOverride: ""
+# The name of the objects, instead of RELEASE-etcd-monitor.
+fullnameOverride: ""
+
+# Leaves the user and groups of pods for an external etcd to OpenShift. "auto" does so if
+# the cluster has OpenShift's API, unless the release already runs with a fixed user.
+openshift: auto
+
+# A parent chart may also set enabled, for the condition of the dependency, and
+# global.imageRegistry and global.imagePullSecrets.
 image:
   repository: ghcr.io/etcd-monitor/etcd-monitor
   tag: "" # default: the appVersion of the chart

@@ -6,6 +6,7 @@ alertmanager: {labels: {}}
 backup: {volume: {}}
 config: {}
 dashboards: {labels: {}}
+global: {}
 operator: {namespaces: [], port: 9380}
 prometheusOperator: {endpoint: {}, labels: {}}
 storage: {file: {}, postgresql: {}}
@@ -21,21 +22,37 @@ envFrom:
 {{- end }}
 {{- end }}
 
-{{- define "etcd-monitor.name" -}}
-{{- if contains "etcd-monitor" .Release.Name }}{{ .Release.Name | trunc 63 | trimSuffix "-" }}
-{{- else }}{{ printf "%s-etcd-monitor" .Release.Name | trunc 63 | trimSuffix "-" }}
+{{/* The image. The registry of a parent chart replaces ours, but not one that the user chose. */}}
+{{- define "etcd-monitor.image" -}}
+{{- $repository := .Values.image.repository }}
+{{- if and .Values.global.imageRegistry (eq $repository "ghcr.io/etcd-monitor/etcd-monitor") }}
+{{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) (trimPrefix "ghcr.io" $repository) }}
 {{- end }}
-{{- end }}
-
-{{- define "etcd-monitor.selector" -}}
-app.kubernetes.io/name: etcd-monitor
-app.kubernetes.io/instance: {{ toYaml .Release.Name }}
+{{- $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
-{{- define "etcd-monitor.metadata" -}}
-name: {{ include "etcd-monitor.name" . }}
-labels:
-  {{- include "etcd-monitor.selector" . | nindent 2 }}
+{{/* Our Secrets for the registry and those of a parent chart, which may be plain names. */}}
+{{- define "etcd-monitor.pullSecrets" -}}
+{{- $secrets := list }}
+{{- range concat (.Values.imagePullSecrets | default list) (.Values.global.imagePullSecrets | default list) }}
+{{- $secrets = append $secrets (ternary (dict "name" .) . (kindIs "string" .)) }}
+{{- end }}
+{{- with $secrets }}{{ uniq . | toYaml }}{{ end }}
+{{- end }}
+
+{{/* The user and groups of a pod. Takes the root and the user. Only root is not left to OpenShift. */}}
+{{- define "etcd-monitor.user" -}}
+{{- $user := index . 1 }}
+{{- if and (include "etcd-monitor.openshift" (index . 0)) $user -}}
+runAsNonRoot: true
+{{- else -}}
+runAsUser: {{ $user }}
+runAsGroup: {{ $user }}
+runAsNonRoot: {{ ne $user 0 }}
+{{- if $user }}
+fsGroup: {{ $user }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* The preset. "auto" is detected once, and the result replaces it in the values. */}}
@@ -210,7 +227,7 @@ labels:
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- $hostFiles := and $place (not .Values.tls.secretName) -}}
 - name: config
-  configMap: {name: {{ include "etcd-monitor.name" . }}}
+  configMap: {name: {{ include "etcd-monitor.name" . | toYaml }}}
 {{- if $hostFiles }}
 {{- range $name, $file := $place.files }}
 - name: {{ $name | replace "." "-" }}
@@ -241,9 +258,10 @@ labels:
 
 {{/* Fields of the containers with the operator, and their first arguments. */}}
 {{- define "etcd-monitor.sidecar" -}}
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+image: {{ include "etcd-monitor.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 command: [/bin/etcd-monitor-operator]
+workingDir: / # only the user of the image may enter its own
 resources:
   {{- toYaml .Values.operator.resources | nindent 2 }}
 securityContext:

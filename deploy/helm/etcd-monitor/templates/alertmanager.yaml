@@ -6,6 +6,7 @@
 {{- with .Values.alertmanager.receivers }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
+{{- with include "etcd-monitor.unselected" (dict "root" $ "kind" "Alertmanager" "labels" $.Values.alertmanager.labels "value" "alertmanager.labels") }}{{ . | nindent 0 }}{{ end }}
 metadata:
   {{- $metadata := include "etcd-monitor.selected" (dict "root" $ "kind" "Alertmanager" "selector" "alertmanagerConfigSelector") | fromYaml }}
   {{- $_ := set $metadata "labels" (merge (dict) $.Values.alertmanager.labels $metadata.labels) }}
@@ -68,9 +69,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "etcd-monitor.name" $ }}-alertmanager
-  {{- with $.Values.alertmanager.namespace }}
-  namespace: {{ toYaml . }}
-  {{- end }}
+  namespace: {{ $.Values.alertmanager.namespace | default $.Release.Namespace | toYaml }}
   labels:
     {{- include "etcd-monitor.selector" $ | nindent 4 }}
 stringData:

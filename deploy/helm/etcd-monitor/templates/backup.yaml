@@ -11,9 +11,11 @@
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ include "etcd-monitor.name" . | trunc 45 | trimSuffix "-" }}-backup
+  name: {{ include "etcd-monitor.name.backup" . }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
-    {{- include "etcd-monitor.selector" . | replace "name: etcd-monitor" "name: etcd-monitor-backup" | nindent 4 }}
+    app.kubernetes.io/name: {{ include "etcd-monitor.fit" (list 63 (print (include "etcd-monitor.application" .) "-backup")) }}
+    app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 spec:
   schedule: {{ .Values.backup.schedule | quote }}
   concurrencyPolicy: Forbid
@@ -34,9 +36,9 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
-          {{- with .Values.imagePullSecrets }}
+          {{- with include "etcd-monitor.pullSecrets" . }}
           imagePullSecrets:
-            {{- toYaml . | nindent 12 }}
+            {{- . | nindent 12 }}
           {{- end }}
           {{- if $onNodes }}
           hostNetwork: true
@@ -59,12 +61,7 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            runAsUser: {{ $user }}
-            runAsGroup: {{ $user }}
-            runAsNonRoot: {{ ne $user 0 }}
-            {{- if $user }}
-            fsGroup: {{ $user }}
-            {{- end }}
+            {{- include "etcd-monitor.user" (list . $user) | nindent 12 }}
             seccompProfile: {type: RuntimeDefault}
             {{- with .Values.seLinuxOptions }}
             seLinuxOptions:
@@ -80,9 +77,10 @@ spec:
             {{- $name = print $name "-" (sha256sum $cluster | trunc 8) | trimPrefix "-" }}
             {{- end }}
             - name: {{ toYaml $name }}
-              image: {{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}
+              image: {{ include "etcd-monitor.image" $ }}
               imagePullPolicy: {{ $.Values.image.pullPolicy }}
               args: [ctl, --config.file=/etc/etcd-monitor/config/etcd-monitor.yml, {{ printf "--cluster=%s" $cluster | toJson }}, snapshot, save, --keep={{ $.Values.backup.keep }}{{ if $.Values.backup.census }}, --census{{ end }}{{ if $.Values.backup.address }}, --work-dir=/backup{{ end }}]
+              workingDir: / # only the user of the image may enter its own
               {{- with include "etcd-monitor.keys" $ }}{{ . | nindent 14 }}{{ end }}
               resources:
                 {{- toYaml $.Values.backup.resources | nindent 16 }}

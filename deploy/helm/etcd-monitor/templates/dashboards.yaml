@@ -6,10 +6,8 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "etcd-monitor.name" $ }}-{{ trimSuffix ".json" $file }}
-  {{- with $.Values.dashboards.namespace }}
-  namespace: {{ toYaml . }}
-  {{- end }}
+  name: {{ include "etcd-monitor.name.dashboards" $ }}-{{ trimSuffix ".json" $file }}
+  namespace: {{ $.Values.dashboards.namespace | default $.Release.Namespace | toYaml }}
   labels:
     {{- merge (include "etcd-monitor.selector" $ | fromYaml) $.Values.dashboards.labels | toYaml | nindent 4 }}
   {{- with $.Values.dashboards.annotations }}

@@ -2,13 +2,20 @@
 {{- if .Values.operator.enabled }}
 {{- $name := include "etcd-monitor.name" . }}
 {{- $labels := include "etcd-monitor.selector" . | fromYaml }}
-{{- if .Values.operator.crds }}
+{{- if and .Values.operator.crds (not (include "etcd-monitor.rival" (list . "CustomResourceDefinitions"))) }}
 {{- range $file, $_ := .Files.Glob "files/crds/*.yaml" }}
----
 {{- $crd := $.Files.Get $file | fromYaml }}
+{{- $found := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $crd.metadata.name }}
+{{- if or (not $found) (include "etcd-monitor.ours" (list $ $found)) }}
+---
 {{- /* Its removal would remove all its objects. */}}
 {{- $_ := set $crd.metadata.annotations "helm.sh/resource-policy" "keep" }}
 {{ toYaml $crd }}
+{{- /* Helm refuses an object of another release, also of an uninstalled one. An equal one is simply used. */}}
+{{- else if ne (toJson $found.spec.versions) (toJson $crd.spec.versions) }}
+{{- $both := "customresourcedefinitions etcdclusters.etcd.clay.io etcdinspections.etcd.clay.io" }}
+{{- fail (printf "\n\nThe CustomResourceDefinition %s differs from this chart's, and is not of this release.\nIf another installation keeps it up to date, set operator.crds=false. Otherwise hand it over, and try again:\n\n  kubectl annotate --overwrite %s meta.helm.sh/release-name=%s meta.helm.sh/release-namespace=%s\n  kubectl label --overwrite %s app.kubernetes.io/managed-by=Helm\n" $crd.metadata.name $both $.Release.Name $.Release.Namespace $both) }}
+{{- end }}
 {{- end }}
 {{- end }}
 ---
@@ -48,7 +55,7 @@ metadata:
   {{- toYaml $metadata | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $scope }}Role, name: {{ $metadata.name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ toYaml $.Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ toYaml $name }}, namespace: {{ toYaml $.Release.Namespace }}}
 {{- end }}
 ---
 # For the Lease that decides which pod writes the status.
@@ -65,7 +72,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   {{- include "etcd-monitor.metadata" . | nindent 2 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ toYaml $name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ toYaml .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ toYaml $name }}, namespace: {{ toYaml .Release.Namespace }}}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- if include "etcd-monitor.operator" . }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
+{{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}
 metadata:
   {{- include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "ruleSelector") | nindent 2 }}
 spec:

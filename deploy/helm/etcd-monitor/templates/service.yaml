@@ -1,7 +1,15 @@
+{{- include "etcd-monitor.defaults" . -}}
+{{- if and (eq (toString .Values.prometheusOperator.enabled) "auto") (not (include "etcd-monitor.operator" .)) -}}
+# No ServiceMonitor and no alerts: the Prometheus Operator was not found. With helm template, set prometheusOperator.enabled.
+{{ end -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "etcd-monitor.metadata" . | nindent 2 }}
+  name: {{ include "etcd-monitor.name.service" . | toYaml }}
+  namespace: {{ toYaml .Release.Namespace }}
+  labels:
+    {{- include "etcd-monitor.selector" . | nindent 4 }}
+    app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
     {{- include "etcd-monitor.selector" . | nindent 4 }}

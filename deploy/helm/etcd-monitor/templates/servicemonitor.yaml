@@ -11,6 +11,7 @@
 {{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
+{{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}
 metadata:
   {{- include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "serviceMonitorSelector") | nindent 2 }}
 spec:

@@ -1,10 +1,16 @@
 {{- include "etcd-monitor.defaults" . -}}
 {{- $file := .Values.storage.file }}
 {{- if and $file.enabled (not $file.volume) (eq (include "etcd-monitor.preset" .) "external") }}
+{{- $name := print (include "etcd-monitor.name" .) "-history" }}
+{{- $kept := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name }}
+{{- if and $kept (not (include "etcd-monitor.ours" (list . $kept))) }}
+{{- fail (printf "\n\nThe PersistentVolumeClaim %s is not of this release. To continue its history, set storage.file.volume.persistentVolumeClaim.claimName=%s.\n" $name $name) }}
+{{- end }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ include "etcd-monitor.name" . }}-history
+  name: {{ $name }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "etcd-monitor.selector" . | nindent 4 }}
   annotations:

@@ -31,6 +31,8 @@
 {{- if and $operator.enabled (include "etcd-monitor.login" .) (not $operator.tokenFile) }}
 {{- fail "\n\nconfig.api.auth.reading requires a login, also from the operator: set operator.tokenFile.\n" }}
 {{- end }}
+{{- include "etcd-monitor.apart.exporter" . }}
+{{- $configFile := ternary "/etc/etcd-monitor/clusters/current/etcd-monitor.yml" "/etc/etcd-monitor/config/etcd-monitor.yml" (not (empty $operator.enabled)) }}
 apiVersion: apps/v1
 kind: {{ ternary "DaemonSet" "Deployment" $onNodes }}
 metadata:
@@ -59,8 +61,15 @@ spec:
     metadata:
       labels:
         {{- include "etcd-monitor.selector" . | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      {{- $annotations := .Values.podAnnotations }}
+        {{- merge (dict) (.Values.podLabels | default dict) (dict "app.kubernetes.io/part-of" "etcd-monitor") | toYaml | nindent 8 }}
+      {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
+      {{- if $operator.enabled }}
+      {{- /* Otherwise kubectl exec names its choice on standard error, where "token" prints the line for the tokens file. */}}
+      {{- $annotations = merge $annotations (dict "kubectl.kubernetes.io/default-container" "etcd-monitor") }}
+      {{- end }}
+      {{- if not $onNodes }}
+      {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp") }}
+      {{- end }}
       {{- with (include "etcd-monitor.config" . | fromYaml).storage }}
       {{- /* Unlike the rest of the configuration, this requires a restart. */}}
       {{- $annotations = merge (dict "checksum/storage" (toYaml . | sha256sum)) $annotations }}
@@ -71,13 +80,13 @@ spec:
       {{- end }}
     spec:
       {{- if $operator.enabled }}
-      serviceAccountName: {{ include "etcd-monitor.name" . }}
+      serviceAccountName: {{ include "etcd-monitor.name" . | toYaml }}
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "etcd-monitor.pullSecrets" . }}
       imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ toYaml . }}
@@ -114,12 +123,7 @@ spec:
         {{- if $hostFiles }}
         # The owner of the key on the node. All capabilities are dropped.
         {{- end }}
-        runAsUser: {{ $user }}
-        runAsGroup: {{ $user }}
-        runAsNonRoot: {{ ne $user 0 }}
-        {{- if $user }}
-        fsGroup: {{ $user }}
-        {{- end }}
+        {{- include "etcd-monitor.user" (list . $user) | nindent 8 }}
         seccompProfile: {type: RuntimeDefault}
         {{- with .Values.seLinuxOptions }}
         seLinuxOptions:
@@ -139,14 +143,13 @@ spec:
       {{- end }}
       containers:
         - name: etcd-monitor
-          image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          image: {{ include "etcd-monitor.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
+            - --config.file={{ $configFile }}
             {{- if $operator.enabled }}
-            - --config.file=/etc/etcd-monitor/clusters/current/etcd-monitor.yml
             - --config.poll-interval=2s
             {{- else }}
-            - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             {{- end }}
             - --web.listen-address=:{{ .Values.port }}
@@ -154,6 +157,10 @@ spec:
             - {{ print "--web.config.file=/etc/etcd-monitor/access/" . | toJson }}
             {{- end }}
             {{- with .Values.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
+          # Commands in kubectl exec find the configuration, and a directory for their files.
+          env:
+            - {name: ETCD_MONITOR_CONFIG_FILE, value: {{ $configFile }}}
+          workingDir: /tmp
           {{- with include "etcd-monitor.keys" . }}{{ . | nindent 10 }}{{ end }}
           ports:
             - {name: http, containerPort: {{ .Values.port }}}
@@ -176,6 +183,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             {{- include "etcd-monitor.mounts" . | nindent 12 }}
+            - {name: tmp, mountPath: /tmp}
             {{- if .Values.backup.enabled }}
             - {name: backup, mountPath: /backup, readOnly: true}
             {{- end }}
@@ -222,6 +230,8 @@ spec:
             {{- end }}
       volumes:
         {{- include "etcd-monitor.volumes" . | nindent 8 }}
+        - name: tmp
+          emptyDir: {}
         {{- if $operator.enabled }}
         # Credentials of the EtcdClusters, in memory.
         - name: clusters

@@ -1,0 +1,85 @@
+{{/* What exists beside this chart: objects in the cluster, and other aliases in the release. */}}
+
+{{/* "yes" if Helm has marked an object as part of this release. Takes the root and the object. */}}
+{{- define "etcd-monitor.ours" -}}
+{{- $release := (index . 0).Release }}
+{{- $marks := dig "metadata" "annotations" dict (index . 1) }}
+{{- if and (eq (get $marks "meta.helm.sh/release-name") $release.Name) (eq (get $marks "meta.helm.sh/release-namespace") $release.Namespace) }}yes{{ end }}
+{{- end }}
+
+{{/* "yes" if this release already has an object. Takes the root, API version, kind and name. */}}
+{{- define "etcd-monitor.owns" -}}
+{{- $root := index . 0 }}
+{{- include "etcd-monitor.ours" (list $root (lookup (index . 1) (index . 2) $root.Release.Namespace (index . 3))) }}
+{{- end }}
+
+{{/*
+Claims what a release can have only once, and returns the alias that was first, if it is another.
+Takes the root and a key. .Release is the only map that all charts of a release share.
+*/}}
+{{- define "etcd-monitor.rival" -}}
+{{- $root := index . 0 }}
+{{- $key := print "etcd-monitor: " (index . 1) }}
+{{- if not (hasKey $root.Release $key) }}{{ $_ := set $root.Release $key $root.Template.BasePath }}{{ end }}
+{{- $first := get $root.Release $key }}
+{{- if ne $first $root.Template.BasePath }}{{ dir $first | base }}{{ end }}
+{{- end }}
+
+{{/* Refuses values with which this chart would replace another alias, or its own earlier objects. */}}
+{{- define "etcd-monitor.apart" -}}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "\n\nenabled=false has no effect by itself: add \"condition: %s.enabled\" to the dependency in your Chart.yaml.\n" .Chart.Name) }}
+{{- end }}
+
+{{- $application := include "etcd-monitor.application" . }}
+{{- range list (print "the name " (include "etcd-monitor.name" .)) (print "the label app.kubernetes.io/name=" $application) }}
+{{- $what := . }}
+{{- with include "etcd-monitor.rival" (list $ $what) }}
+{{- fail (printf "\n\n%s and %s both have %s: give them different aliases, or different values of nameOverride and fullnameOverride.\n" . $.Chart.Name $what) }}
+{{- end }}
+{{- end }}
+
+{{- /* Charts that ignored the alias did not set the label part-of. */}}
+{{- if and .Release.IsUpgrade (ne $application "etcd-monitor") (not .Values.nameOverride) }}
+{{- $service := lookup "v1" "Service" .Release.Namespace (include "etcd-monitor.name.plain" .) }}
+{{- if and (include "etcd-monitor.ours" (list . $service)) (not (dig "metadata" "labels" "app.kubernetes.io/part-of" "" $service)) }}
+{{- fail (printf "\n\nThe objects of this release are called %s, and the alias %s would replace them.\nSet %s.nameOverride to etcd-monitor to keep them, or to %s for new ones.\n" $service.metadata.name .Chart.Name .Chart.Name $application) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Refuses a cluster's name or a node's port that another alias has. */}}
+{{- define "etcd-monitor.apart.exporter" -}}
+{{- $config := include "etcd-monitor.config" . | fromYaml }}
+{{- range $config.clusters | default (compact (list $config.etcd)) }}
+{{- $cluster := .name | default "default" }}
+{{- with include "etcd-monitor.rival" (list $ (print "cluster " $cluster)) }}
+{{- fail (printf "\n\n%s and %s both call their cluster %q, so the outage of one would not be reported: give each alias its own clusterName.\n" . $.Chart.Name $cluster) }}
+{{- end }}
+{{- end }}
+
+{{- if include "etcd-monitor.place" . | fromYaml }}
+{{- with include "etcd-monitor.rival" (list . (print "port " .Values.port)) }}
+{{- fail (printf "\n\n%s and %s both need the port %v of the nodes: give each alias its own port.\n" . $.Chart.Name $.Values.port) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* "yes" if OpenShift chooses user and groups. A Deployment that has a user keeps it, because its files belong to it. */}}
+{{- define "etcd-monitor.openshift" -}}
+{{- $wish := toString .Values.openshift }}
+{{- if include "etcd-monitor.place" . | fromYaml }}
+{{- if eq $wish "true" }}{{ fail "\n\nopenshift=true is for an external etcd: the pods of a preset need the node's network and a fixed user.\n" }}{{ end }}
+{{- else if eq $wish "true" }}yes
+{{- else if and (ne $wish "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{- $running := lookup "apps/v1" "Deployment" .Release.Namespace (include "etcd-monitor.name" .) }}
+{{- if not (dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $running) }}yes{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* A comment if it is not known by which labels objects of a .kind, such as Prometheus, select ours. */}}
+{{- define "etcd-monitor.unselected" -}}
+{{- if not (or .labels .root.Values.prometheusOperator.labels (lookup "monitoring.coreos.com/v1" .kind "" "").items) -}}
+# No {{ .kind }} was found, and helm template cannot look for one. If yours selects by label, it ignores this object: set {{ .value }}.
+{{- end }}
+{{- end }}

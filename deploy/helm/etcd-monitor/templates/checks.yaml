@@ -1,0 +1,2 @@
+{{- include "etcd-monitor.defaults" . -}}
+{{- include "etcd-monitor.apart" . -}}
