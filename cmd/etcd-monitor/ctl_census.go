@@ -94,7 +94,7 @@ func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *ce
 			return fmt.Errorf("%s: %w", c.file, err)
 		}
 		r, err := backup.Describe(ctx, local)
-		result.Cluster, result.TakenAt = r.Cluster, r.TakenAt
+		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 		return err
 	})
 	return result, err
@@ -123,7 +123,7 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	}
 	result, err := census.Count(file)
 	if err == nil {
-		result.Cluster, result.TakenAt = r.Cluster, r.TakenAt
+		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 	}
 	return result, err
 }

@@ -92,7 +92,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	}
 	if s.census {
 		if counted != nil {
-			counted.Cluster, counted.TakenAt = r.Cluster, r.TakenAt
+			counted.Cluster, counted.ClusterID, counted.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 			failure = s.target.report(ctx, counted, stdout, stderr)
 		}
 		if failure != nil { // the backup is good all the same

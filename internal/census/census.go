@@ -13,13 +13,16 @@ import (
 
 // format is the version of the format of a census. Increase it when an earlier version of
 // etcd-monitor would misunderstand one.
-const format = 1
+//
+// Format 1 has no control planes, and calls some resources by the names of others.
+const format = 2
 
 // Census is what a database holds.
 type Census struct {
-	Format  int       `json:"census_format"`
-	Cluster string    `json:"cluster,omitempty"`
-	TakenAt time.Time `json:"taken_at"` // when the database was copied
+	Format    int       `json:"census_format"`
+	Cluster   string    `json:"cluster,omitempty"`
+	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal; empty for backups of other tools
+	TakenAt   time.Time `json:"taken_at"`             // when the database was copied
 	// Revision is the latest one.
 	Revision int64 `json:"revision"`
 	// Database says what the space in the file is used for.
@@ -31,12 +34,23 @@ type Census struct {
 	// Prefixes are those with at least a hundredth of all bytes, by name. One below another
 	// is part of it.
 	Prefixes []Group `json:"prefixes"`
+	// Unprefixed is the size of the keys without a slash, such as compact_rev_key, with their old
+	// revisions, in bytes. It is 0 if the census is truncated.
+	Unprefixed int64 `json:"unprefixed_bytes,omitempty"`
 	// Largest are the keys with the largest values, and Rewritten those with the most
 	// revisions.
 	Largest   []Key `json:"largest"`
 	Rewritten []Key `json:"rewritten"`
+	// LargestValue is the size of the largest current value, without its key, in bytes.
+	LargestValue int64 `json:"largest_value_bytes"`
+	// Truncated means that there were too many directories to tell all apart. The totals and the
+	// listed prefixes are exact, but resources and namespaces may lack keys.
+	Truncated bool `json:"truncated,omitempty"`
 	// Growth is nil without an earlier census.
 	Growth *Growth `json:"growth,omitempty"`
+
+	// directories are all of them, by name. They are nil in a census that was read from JSON.
+	directories []directory
 }
 
 // Database is the size of the file and its parts, in bytes.
@@ -80,6 +94,8 @@ func (s *Size) add(o Size) {
 // Group is a part of the keys.
 type Group struct {
 	Name string `json:"name"`
+	// Prefix is that of the keys of a resource in a control plane.
+	Prefix string `json:"key_prefix,omitempty"`
 	Size
 	// Namespace is the one with most of a resource, with the size of all revisions there.
 	Namespace      string `json:"largest_namespace,omitempty"`

@@ -56,6 +56,7 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	if w.deleted {
 		k.size = 0
 	}
+	k.framing = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
 	k.version = uint32(min(w.version, math.MaxUint32))
 	k.managed, k.encrypted, k.last = uint32(o.Managed), o.Encrypted, uint32(o.Last)
 	c.created = max(c.created, o.Created)
@@ -90,6 +91,7 @@ func (c *counter) census(d *database) *Census {
 	r := &Census{Format: format, Revision: c.revision}
 	for i := range c.directories {
 		r.add(c.directories[i].Size)
+		r.Truncated = r.Truncated || c.directories[i].merged
 	}
 	r.Database = Database{
 		Total: d.pages * d.pageSize, Free: (d.pages - d.used) * d.pageSize,
@@ -105,8 +107,23 @@ func (c *counter) census(d *database) *Census {
 	r.Kubernetes = c.kubernetes()
 	r.Largest = c.top(func(k *key) (first, second uint32) { return k.size, 0 })
 	r.Rewritten = c.top(func(k *key) (first, second uint32) { return k.revisions - 1, k.version })
-	r.Prefixes = c.prefixes(r.Stored() / 100)
+	if !r.Truncated {
+		r.Unprefixed = c.directories[c.byPath[""]].Stored()
+	}
+	r.LargestValue = c.largestValue()
+	r.Prefixes = c.prefixes(r.leastListed())
+	r.directories = c.directories
 	return r
+}
+
+// largestValue returns the size of the largest current value, in bytes.
+func (c *counter) largestValue() (size int64) {
+	for i := range c.all {
+		k := &c.all[i]
+		name := int64(len(c.directories[k.directory].path)) + int64(k.length)
+		size = max(size, int64(k.size)-name-int64(k.framing))
+	}
+	return size
 }
 
 // topKeys is how many single keys are reported.

@@ -141,7 +141,7 @@ func TestPlaces(t *testing.T) {
 			"/openshift.io/routes/a/r":                       stored("route.openshift.io/v1", "Route", "a", "r", now, 0),
 			"/openshift.io/oauth/accesstokens/sha256~x":      "k8s:enc:aescbc:v1:x",
 			"/kubernetes.io/operator.openshift.io/etcds/one": `{"apiVersion":"operator.openshift.io/v1","kind":"Etcd","metadata":{"name":"one"}}`,
-		}, "/kubernetes.io/ /openshift.io/", "deployments.apps etcds.operator.openshift.io nodes oauthaccesstokens pods routes.route.openshift.io secrets services"},
+		}, "/kubernetes.io/ /openshift.io/", "deployments.apps etcds.operator.openshift.io nodes oauthaccesstokens.oauth.openshift.io pods routes.route.openshift.io secrets services"},
 		"a longer prefix": {map[string]string{
 			"/tenants/a/registry/pods/a/p":    stored("v1", "Pod", "a", "p", now, 0),
 			"/tenants/a/registry/secrets/a/s": "k8s:enc:aescbc:v1:x",

@@ -38,6 +38,7 @@ type key struct {
 	last      uint32 // when an event happened last, in seconds since 1970
 	directory uint32
 	encrypted bool
+	framing   uint8 // the part of size that is neither key nor value
 }
 
 // directory is the part of keys up to the last slash.

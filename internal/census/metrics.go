@@ -9,6 +9,9 @@ import (
 // maxResources limits the series of a cluster: the others are pushed as one, other.
 const maxResources = 20
 
+// maxControlPlanes does the same for control planes.
+const maxControlPlanes = 100
+
 // metrics are pushed through a Pushgateway. All are gauges.
 var metrics = []struct {
 	name, help, label string
@@ -26,6 +29,15 @@ var metrics = []struct {
 	}},
 	{"etcd_monitor_census_resource_keys", "Number of keys of the same resources.", "resource", func(c *Census) map[string]float64 {
 		return c.perResource(func(s Size) int64 { return s.Keys })
+	}},
+	{"etcd_monitor_census_control_plane_bytes", "Size of each control plane of Kubernetes, by the prefix of its keys, with old revisions.", "prefix", func(c *Census) map[string]float64 {
+		return limited(c.Kubernetes.totals(), maxControlPlanes, Size.Stored)
+	}},
+	{"etcd_monitor_census_control_plane_keys", "Number of keys of the same control planes.", "prefix", func(c *Census) map[string]float64 {
+		return limited(c.Kubernetes.totals(), maxControlPlanes, func(s Size) int64 { return s.Keys })
+	}},
+	{"etcd_monitor_census_largest_value_bytes", "Size of the largest current value, without its key.", "", func(c *Census) map[string]float64 {
+		return map[string]float64{"": float64(c.LargestValue)}
 	}},
 }
 
@@ -63,10 +75,15 @@ func (c *Census) perResource(of func(Size) int64) map[string]float64 {
 		groups = append(groups, c.Kubernetes.Resources...)
 	}
 	sortLargest(groups)
+	return limited(groups, maxResources, of)
+}
+
+// limited returns a number for each of the first n groups, and for all others together.
+func limited(groups []Group, n int, of func(Size) int64) map[string]float64 {
 	values := map[string]float64{}
 	for i, g := range groups {
 		name := strings.ToValidUTF8(g.Name, "\ufffd")
-		if i >= maxResources || name == rest {
+		if i >= n || name == rest {
 			name = "other"
 		}
 		values[name] += float64(of(g.Size))

@@ -7,57 +7,247 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
-// Growth is the difference to an earlier census.
+// Growth is the difference to an earlier census. Its groups are sorted by growth, and those that
+// shrank come last. Those that did not change are left out.
 type Growth struct {
 	Since    time.Time `json:"since"` // when the earlier one was taken
 	Writes   int64     `json:"writes"`
 	Database int64     `json:"database_bytes"` // growth of the file
 	Size               // growth of everything stored
-	// The groups are sorted by growth, and those that shrank come last. Those that did not
-	// change are left out. A prefix that had less than a hundredth of all bytes counts as new.
+	// Resources and Namespaces are those of all control planes together. They are empty unless
+	// all could be compared.
+	Resources     []Group              `json:"resources,omitempty"`
+	Namespaces    []Group              `json:"namespaces,omitempty"`
+	ControlPlanes []ControlPlaneGrowth `json:"control_planes,omitempty"`
+	// Prefixes are those whose size is known in both censuses, and Bounded the others.
+	Prefixes []Group  `json:"prefixes,omitempty"`
+	Bounded  []Bounds `json:"bounded_prefixes,omitempty"`
+	// Caveats say what could not be compared, and why.
+	Caveats []string `json:"caveats,omitempty"`
+
+	// compared are the prefixes of the control planes that were compared, changed or not.
+	compared []string
+	// several is true if the two censuses have more than one control plane between them.
+	several bool
+}
+
+// ControlPlaneGrowth is the growth of one control plane.
+type ControlPlaneGrowth struct {
+	Name string `json:"name"`
+	Size
 	Resources  []Group `json:"resources,omitempty"`
 	Namespaces []Group `json:"namespaces,omitempty"`
-	Prefixes   []Group `json:"prefixes,omitempty"`
+}
+
+// Bounds is the growth of a prefix that one of the censuses does not list, with old revisions.
+type Bounds struct {
+	Name    string `json:"name"`
+	AtLeast int64  `json:"min_bytes"`
+	AtMost  int64  `json:"max_bytes"`
 }
 
 // Parse reads a census from its JSON.
 func Parse(text []byte) (*Census, error) {
 	var c Census
-	if err := json.NewDecoder(bytes.NewReader(text)).Decode(&c); err != nil {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	if err := decoder.Decode(&c); err != nil {
 		return nil, fmt.Errorf("it is not a census in JSON, as ctl census -w json prints it: %w", err)
 	}
+
 	switch {
-	case c.Format == 0:
+	case c.Format <= 0:
 		return nil, errors.New("it is not a census, as ctl census -w json prints it")
 	case c.Format > format:
 		return nil, fmt.Errorf("it has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: use the newer version", c.Format, format)
+	case decoder.More():
+		return nil, errors.New("it has more text after the census: a file must contain one census only")
+	case c.Prefixes == nil:
+		return nil, errors.New("it is not a whole census: the field prefixes is missing")
+	case c.Format > 1 && c.Kubernetes != nil && c.Kubernetes.ControlPlanes == nil:
+		return nil, errors.New("it is not a whole census: the field kubernetes.control_planes is missing")
 	}
 	return &c, nil
 }
 
 // Compare notes in c what grew since an earlier census.
 func (c *Census) Compare(earlier *Census) error {
-	if c.Cluster != "" && earlier.Cluster != "" && c.Cluster != earlier.Cluster {
-		return fmt.Errorf("it is a census of cluster %s, not of %s", earlier.Cluster, c.Cluster)
+	if err := c.follows(earlier); err != nil {
+		return err
 	}
-	if earlier.Revision > c.Revision {
-		return fmt.Errorf("it is not an earlier census: it ends at revision %d, and this one at %d", earlier.Revision, c.Revision)
-	}
-	g := &Growth{
-		Since: earlier.TakenAt, Writes: c.Revision - earlier.Revision, Database: c.Database.Total - earlier.Database.Total, Size: c.Size,
-		Prefixes: growth(earlier.Prefixes, c.Prefixes),
-	}
+
+	g := &Growth{Since: earlier.TakenAt, Writes: c.Revision - earlier.Revision, Database: c.Database.Total - earlier.Database.Total, Size: c.Size}
 	g.subtract(earlier.Size)
-	was, is := cmp.Or(earlier.Kubernetes, &Kubernetes{}), cmp.Or(c.Kubernetes, &Kubernetes{})
-	g.Resources, g.Namespaces = growth(was.Resources, is.Resources), growth(was.Namespaces, is.Namespaces)
+	if c.ClusterID == "" || earlier.ClusterID == "" {
+		g.caveat("It is unknown whether both censuses are of the same cluster, because one of them has no cluster ID.")
+	}
+	if earlier.TakenAt.After(c.TakenAt) {
+		g.caveat("The earlier census has the later date, although it ends at a lower revision.")
+	}
+
+	g.compareKubernetes(earlier, c)
+	g.comparePrefixes(earlier, c)
 	c.Growth = g
 	return nil
 }
 
-func growth(was, is []Group) []Group {
+// follows returns an error if the other census is not an earlier one of the same cluster.
+func (c *Census) follows(earlier *Census) error {
+	// A backup without an ID has no record either, and its date may be that of a copy.
+	recorded := c.ClusterID != "" && earlier.ClusterID != ""
+
+	switch {
+	case c.Cluster != "" && earlier.Cluster != "" && c.Cluster != earlier.Cluster:
+		return fmt.Errorf("it is a census of cluster %s, not of %s", plain(earlier.Cluster), plain(c.Cluster))
+	case recorded && c.ClusterID != earlier.ClusterID:
+		return fmt.Errorf("it is a census of the cluster with ID %s, not %s: another cluster, or this one before a restore", plain(earlier.ClusterID), plain(c.ClusterID))
+	case earlier.Revision > c.Revision:
+		return fmt.Errorf("it is not an earlier census: it ends at revision %d, and this one at %d", earlier.Revision, c.Revision)
+	case earlier.TakenAt.After(c.TakenAt) && (recorded || earlier.Revision == c.Revision):
+		return fmt.Errorf("it is not an earlier census: its database is from %s, and this one from %s", earlier.TakenAt.Format(time.RFC3339), c.TakenAt.Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (g *Growth) caveat(format string, args ...any) {
+	g.Caveats = append(g.Caveats, fmt.Sprintf(format, args...))
+}
+
+// comparePrefixes compares every prefix that one of the censuses lists. That the other one does
+// not list it says little: it may only be small beside another prefix.
+func (g *Growth) comparePrefixes(earlier, now *Census) {
+	var names []string
+	for _, c := range []*Census{earlier, now} {
+		for _, p := range slices.Concat(c.Prefixes, c.Kubernetes.totals()) {
+			names = append(names, p.Name)
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	readable := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !survivesJSON(name) })
+	if len(readable) < len(names) {
+		g.caveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not keep their names.")
+	}
+
+	for _, name := range readable {
+		was, wasUnknown := earlier.below(name)
+		change, isUnknown := now.below(name)
+		change.subtract(was)
+		switch {
+		case name == "": // it is the total
+		case wasUnknown == 0 && isUnknown == 0:
+			if change != (Size{}) {
+				g.Prefixes = append(g.Prefixes, Group{Name: name, Size: change})
+			}
+		case !slices.Contains(g.compared, name): // otherwise, the control plane has the exact number
+			g.Bounded = append(g.Bounded, Bounds{name, change.Stored() - wasUnknown, change.Stored() + isUnknown})
+		}
+	}
+	sortLargest(g.Prefixes)
+	slices.SortStableFunc(g.Bounded, func(a, b Bounds) int { return cmp.Compare(b.AtLeast, a.AtLeast) })
+}
+
+// compareKubernetes compares the control planes whose keys both censuses have grouped alike.
+func (g *Growth) compareKubernetes(earlier, now *Census) {
+	was, is := cmp.Or(earlier.Kubernetes, &Kubernetes{}), cmp.Or(now.Kubernetes, &Kubernetes{})
+	switch {
+	case len(was.Prefixes)+len(is.Prefixes) == 0:
+		return
+	case earlier.Format < format:
+		g.caveat("Resources and namespaces are not compared, because the earlier census has format %d, which groups them differently. Count the earlier backup again.", earlier.Format)
+		return
+	case earlier.Truncated || now.Truncated:
+		g.caveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
+		return
+	}
+
+	pairs := map[string][2]ControlPlane{}
+	for i, k := range []*Kubernetes{was, is} {
+		for _, p := range k.ControlPlanes {
+			pair := pairs[p.Name]
+			pair[i] = p
+			pairs[p.Name] = pair
+		}
+	}
+	g.several = len(pairs) > 1
+
+	doubtful := slices.Concat(regrouped(earlier, now), regrouped(now, earlier))
+	var skipped []string
+	var resources, namespaces []Group
+	for name, pair := range pairs {
+		prefixes := slices.Concat(pair[0].Prefixes, pair[1].Prefixes)
+		if slices.ContainsFunc(prefixes, func(p string) bool { return overlaps(p, doubtful) }) {
+			skipped = append(skipped, plain(name))
+			continue
+		}
+		g.compared = append(g.compared, prefixes...)
+		if p := growthOf(name, pair[0], pair[1]); p.Size != (Size{}) || len(p.Resources)+len(p.Namespaces) > 0 {
+			g.ControlPlanes = append(g.ControlPlanes, p)
+			resources, namespaces = append(resources, p.Resources...), append(namespaces, p.Namespaces...)
+		}
+	}
+	slices.SortFunc(g.ControlPlanes, func(a, b ControlPlaneGrowth) int {
+		return cmp.Or(cmp.Compare(b.Stored(), a.Stored()), strings.Compare(a.Name, b.Name))
+	})
+
+	if len(skipped) > 0 {
+		slices.Sort(skipped)
+		g.caveat("Resources and namespaces of %s are not compared, because the two censuses found different prefixes of API servers there.", strings.Join(skipped, ", "))
+		return
+	}
+	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)
+}
+
+// regrouped returns the prefixes of API servers in one census whose keys the other one may have
+// counted for something else.
+func regrouped(one, other *Census) (prefixes []string) {
+	if one.Kubernetes == nil {
+		return nil
+	}
+
+	owners := map[string]string{}
+	for _, p := range cmp.Or(other.Kubernetes, &Kubernetes{}).ControlPlanes {
+		for _, prefix := range p.Prefixes {
+			owners[prefix] = p.Name
+		}
+	}
+	for _, p := range one.Kubernetes.ControlPlanes {
+		for _, prefix := range p.Prefixes {
+			if !survivesJSON(prefix) || owners[prefix] != p.Name && !other.hasNothing(prefix) {
+				prefixes = append(prefixes, prefix)
+			}
+		}
+	}
+	return prefixes
+}
+
+func (c *Census) hasNothing(prefix string) bool {
+	s, unknown := c.below(prefix)
+	return s == Size{} && unknown == 0
+}
+
+// growthOf compares resources by their keys, because their names can depend on whether a value
+// could be read. It leaves out names that no API server accepts and JSON does not keep.
+func growthOf(name string, was, is ControlPlane) ControlPlaneGrowth {
+	names := map[string]string{}
+	for _, r := range is.Resources {
+		names[r.Prefix] = r.Name
+	}
+	renamed := slices.Clone(was.Resources)
+	for i, r := range renamed {
+		renamed[i].Name = cmp.Or(names[r.Prefix], r.Name)
+	}
+
+	p := ControlPlaneGrowth{Name: name, Size: is.Size, Resources: difference(renamed, is.Resources), Namespaces: difference(was.Namespaces, is.Namespaces)}
+	p.subtract(was.Size)
+	return p
+}
+
+// difference compares two complete lists by name.
+func difference(was, is []Group) []Group {
 	grown := map[string]*Group{}
 	for _, g := range is {
 		grouped(grown, g.Name, g.Size)
@@ -65,6 +255,5 @@ func growth(was, is []Group) []Group {
 	for _, g := range was {
 		grouped(grown, g.Name, Size{}).subtract(g.Size)
 	}
-	list := largest(grown)
-	return slices.DeleteFunc(list, func(g Group) bool { return g.Size == Size{} })
+	return slices.DeleteFunc(largest(grown), func(g Group) bool { return g.Size == Size{} || !survivesJSON(g.Name) })
 }

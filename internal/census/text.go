@@ -77,46 +77,39 @@ func size(n int64) string {
 	return cluster.Bytes(float64(n))
 }
 
-// signed returns the size of a change.
-func signed(n int64) string {
-	if n < 0 {
-		return "-" + size(-n)
-	}
-	return "+" + size(n)
-}
-
-func (t *text) growth(g *Growth) {
-	if g == nil {
-		return
-	}
-	t.line("\nSince %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, signed(g.Database), signed(g.Stored()))
-	for _, list := range []struct {
-		heading string
-		groups  []Group
-	}{{"RESOURCE", g.Resources}, {"NAMESPACE", g.Namespaces}, {"PREFIX", g.Prefixes}} {
-		if len(list.groups) == 0 || list.heading == "PREFIX" && len(g.Resources) > 0 {
-			continue
-		}
-		t.line("\n%s\tCHANGE\tKEYS\tOLD REVISIONS", list.heading)
-		for _, g := range first(list.groups, fewRows) {
-			t.line("%s\t%s\t%+d\t%+d", plain(g.Name), signed(g.Stored()), g.Keys, g.OldRevisions)
-		}
-	}
-}
-
+// kubernetes prints each control plane by itself, because equal names in two of them have nothing
+// to do with each other.
 func (t *text) kubernetes(k *Kubernetes) {
-	if k == nil || len(k.Resources) == 0 {
+	if k == nil || len(k.ControlPlanes) == 0 {
 		return
 	}
+	if len(k.ControlPlanes) == 1 {
+		t.controlPlane(k.ControlPlanes[0], manyRows)
+		return
+	}
+
+	t.groups("CONTROL PLANE", "OBJECTS", first(k.totals(), maxControlPlanes))
+	for _, p := range k.ControlPlanes[:min(len(k.ControlPlanes), fewRows)] {
+		t.line("\nIn control plane %s:", plain(p.Name))
+		t.controlPlane(p, fewRows)
+	}
+	if n := len(k.ControlPlanes) - fewRows; n > 0 {
+		t.line("\n-w json has the resources of %s.", cluster.Count(n, "more control plane"))
+	}
+}
+
+func (t *text) controlPlane(p ControlPlane, rows int) {
 	t.line("\nKUBERNETES RESOURCE\tSIZE\tOF FILE\t\tOBJECTS\tOLD REVISIONS\tLARGEST NAMESPACE")
-	for _, g := range first(k.Resources, manyRows) {
+	for _, g := range first(p.Resources, rows) {
 		namespace := ""
 		if g.Namespace != "" {
 			namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), cluster.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
 		}
 		t.line("%s\t%s\t%d\t%d\t%s", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
 	}
-	t.groups("NAMESPACE", "OBJECTS", first(k.Namespaces, fewRows))
+	if len(p.Namespaces) > 0 {
+		t.groups("NAMESPACE", "OBJECTS", first(p.Namespaces, fewRows))
+	}
 }
 
 // groups prints the sizes of groups, with the headings for their names and their keys.
@@ -149,9 +142,7 @@ func (t *text) notes(c *Census) {
 		}
 	}
 	if k := c.Kubernetes; k != nil {
-		add(k.OldReleases.Secrets, "Secret", "Old Helm releases use %s with %s. Only helm rollback needs them: kubectl delete secrets -A -l owner=helm,status=superseded. helm upgrade --history-max keeps fewer.", size(k.OldReleases.Bytes))
-		add(k.Events.Endless, "event", "Without a lease, %s will never expire. Set --event-ttl of the API servers to 1h, and delete all events: kubectl delete events -A --all")
-		add(k.Events.Overdue, "event", "%s should have expired long ago. A new leader renews all leases: if the leader changes often, events never expire.")
+		notes = k.advice()
 		if k.Managed > 0 {
 			notes = append(notes, fmt.Sprintf("%s of the objects (%d %%) are managed fields, in which Kubernetes notes who has set which field.", size(k.Managed), cluster.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
@@ -166,6 +157,9 @@ func (t *text) notes(c *Census) {
 	}
 	if c.Leases.Unused*2 > c.Leases.Count {
 		add(c.Leases.Unused, "lease", "%s of %d without a key: a client grants more than it uses.", c.Leases.Count)
+	}
+	if c.Truncated {
+		notes = append(notes, fmt.Sprintf("The keys are in more than %d directories. Those in further ones are counted for a shorter prefix, and may be missing from resources and namespaces.", maxDirectories))
 	}
 	if len(notes) > 0 {
 		t.line("\n* %s", strings.Join(notes, "\n* "))

@@ -1,0 +1,126 @@
+package census
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Events are those that should have expired.
+type Events struct {
+	// Endless events have no lease, so that they never expire.
+	Endless int `json:"endless"`
+	// Overdue events ended longer ago than twice their lease lasts. etcd renews all leases
+	// when the leader changes.
+	Overdue int `json:"overdue"`
+}
+
+// Releases are Secrets of Helm.
+type Releases struct {
+	Secrets int   `json:"secrets"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// countEvents counts the events in these directories, for their control plane and for all. It
+// compares them with the latest object, so that the result does not depend on when the database
+// is counted.
+func (c *counter) countEvents(directories map[uint32]*tally, all *tally) {
+	for i := range c.all {
+		k := &c.all[i]
+		plane := directories[k.directory]
+		if k.size == 0 || plane == nil {
+			continue
+		}
+
+		if l, ok := c.leases[k.lease]; !ok {
+			plane.Events.Endless++
+			all.Events.Endless++
+		} else if k.last > 0 && int64(k.last)+2*l.ttl < c.created {
+			plane.Events.Overdue++
+			all.Events.Overdue++
+		}
+	}
+}
+
+// countOldReleases finds the Secrets of Helm in these directories by their names:
+// sh.helm.release.v1.NAME.v12.
+func (c *counter) countOldReleases(directories map[uint32]*tally, all *tally) {
+	type release struct {
+		directory uint32
+		name      string
+	}
+	type secret struct {
+		version int
+		bytes   int64
+	}
+	latest := map[release]secret{}
+	for i := range c.all {
+		k := &c.all[i]
+		name, ok := bytes.CutPrefix(c.name(k), []byte("sh.helm.release.v1."))
+		at := bytes.LastIndex(name, []byte(".v"))
+		if !ok || at < 0 || k.size == 0 || directories[k.directory] == nil {
+			continue
+		}
+		version, err := strconv.Atoi(string(name[at+2:]))
+		if err != nil {
+			continue
+		}
+
+		r := release{k.directory, string(name[:at])}
+		other, known := latest[r]
+		size := int64(k.size)
+		if version > other.version {
+			latest[r] = secret{version, size}
+			size = other.bytes
+		}
+		if !known {
+			continue
+		}
+		for _, t := range []*tally{directories[k.directory], all} {
+			t.OldReleases.Secrets++
+			t.OldReleases.Bytes += size
+		}
+	}
+}
+
+// advice says what can be cleaned up, and how. No command contains a part of a key, and each
+// ends its line, so that it can be copied.
+//
+// kubectl reaches one control plane, which need not be the one that was counted. Unless there
+// can be no doubt, the commands therefore fail until the user has chosen a context.
+func (k *Kubernetes) advice() []string {
+	if len(k.ControlPlanes) == 1 && slices.Contains([]string{"/registry/", openShiftCore}, k.ControlPlanes[0].Name) {
+		return k.ControlPlanes[0].advice("kubectl")
+	}
+
+	var notes []string
+	for _, p := range k.ControlPlanes {
+		for _, note := range p.advice("kubectl --context=CONTEXT") {
+			notes = append(notes, fmt.Sprintf("In control plane %s: %s", plain(p.Name), note))
+		}
+	}
+	if n := len(notes) - manyRows; n > 0 {
+		notes = append(notes[:manyRows], fmt.Sprintf("-w json has %s about smaller control planes.", cluster.Count(n, "more finding")))
+	}
+	if len(notes) > 0 {
+		notes = append(notes, "kubectl reaches one control plane. CONTEXT is the context of the one whose API servers have that prefix in --etcd-prefix.")
+	}
+	return notes
+}
+
+func (o *Objects) advice(kubectl string) (notes []string) {
+	if r := o.OldReleases; r.Secrets > 0 {
+		notes = append(notes, fmt.Sprintf("Old Helm releases use %s with %s. helm upgrade --history-max keeps fewer. Only helm rollback needs them: %s delete secrets -A -l owner=helm,status=superseded",
+			size(r.Bytes), cluster.Count(r.Secrets, "Secret"), kubectl))
+	}
+	if n := o.Events.Endless; n > 0 {
+		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. Set --event-ttl of the API servers to 1h, and delete all events: %s delete events -A --all", cluster.Count(n, "event"), kubectl))
+	}
+	if n := o.Events.Overdue; n > 0 {
+		notes = append(notes, cluster.Count(n, "event")+" should have expired long ago. A new leader renews all leases: if the leader changes often, events never expire.")
+	}
+	return notes
+}

@@ -1,0 +1,99 @@
+package census
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// signed returns the size of a change.
+func signed(n int64) string {
+	if n < 0 {
+		return "-" + size(-n)
+	}
+	return "+" + size(n)
+}
+
+func (t *text) growth(g *Growth) {
+	if g == nil {
+		return
+	}
+	t.line("\nSince %s: %d writes, database %s, content %s.", g.Since.Format(time.RFC3339), g.Writes, signed(g.Database), signed(g.Stored()))
+	for _, caveat := range g.Caveats {
+		t.line("%s", caveat)
+	}
+
+	if g.several {
+		totals := make([]Group, len(g.ControlPlanes))
+		for i, p := range g.ControlPlanes {
+			totals[i] = Group{Name: p.Name, Size: p.Size}
+		}
+		t.changes("CONTROL PLANE", totals)
+	}
+	for _, p := range g.ControlPlanes[:min(len(g.ControlPlanes), fewRows)] {
+		if g.several {
+			t.line("\nChanges in control plane %s:", plain(p.Name))
+		}
+		t.changes("RESOURCE", p.Resources)
+		t.changes("NAMESPACE", p.Namespaces)
+	}
+
+	t.changes("PREFIX", g.telling())
+	t.bounds(slices.DeleteFunc(slices.Clone(g.Bounded), func(b Bounds) bool { return g.inControlPlane(b.Name) }))
+}
+
+// inControlPlane reports whether a prefix is part of a control plane that was compared.
+func (g *Growth) inControlPlane(prefix string) bool {
+	return slices.ContainsFunc(g.compared, func(p string) bool { return strings.HasPrefix(prefix, p) })
+}
+
+// telling returns the prefixes whose change no control plane and no longer prefix explains.
+func (g *Growth) telling() []Group {
+	return slices.DeleteFunc(slices.Clone(g.Prefixes), func(p Group) bool {
+		return g.inControlPlane(p.Name) || slices.ContainsFunc(g.Prefixes, func(longer Group) bool {
+			return longer.Name != p.Name && strings.HasPrefix(longer.Name, p.Name) && longer.Size == p.Size
+		})
+	})
+}
+
+// changes prints the groups that grew most and those that shrank most. The others are not added
+// up, because a prefix can be part of another.
+func (t *text) changes(heading string, groups []Group) {
+	if len(groups) == 0 {
+		return
+	}
+
+	t.line("\n%s\tCHANGE\tKEYS\tOLD REVISIONS", heading)
+	hidden := 0
+	for i, g := range groups {
+		if i >= fewRows && (g.Stored() >= 0 || i < len(groups)-fewRows) {
+			hidden++
+			continue
+		}
+		t.line("%s\t%s\t%+d\t%+d", plain(g.Name), signed(g.Stored()), g.Keys, g.OldRevisions)
+	}
+	t.more(hidden)
+}
+
+// bounds prints no number for a prefix that may not have changed at all.
+func (t *text) bounds(list []Bounds) {
+	if len(list) == 0 {
+		return
+	}
+
+	t.line("\nPREFIX THAT ONE CENSUS DOES NOT LIST\tCHANGE")
+	for _, b := range list[:min(len(list), fewRows)] {
+		if b.AtLeast <= 0 && b.AtMost >= 0 {
+			t.line("%s\tunknown, perhaps none", plain(b.Name))
+		} else {
+			t.line("%s\tbetween %s and %s", plain(b.Name), signed(b.AtLeast), signed(b.AtMost))
+		}
+	}
+	t.more(len(list) - fewRows)
+}
+
+func (t *text) more(rows int) {
+	if rows > 0 {
+		t.line("-w json has %d more.", rows)
+	}
+}
