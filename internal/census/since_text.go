@@ -50,7 +50,14 @@ func (g *Growth) inControlPlane(prefix string) bool {
 // telling returns the prefixes whose change no control plane and no longer prefix explains.
 func (g *Growth) telling() []Group {
 	return slices.DeleteFunc(slices.Clone(g.Prefixes), func(p Group) bool {
-		return g.inControlPlane(p.Name) || slices.ContainsFunc(g.Prefixes, func(longer Group) bool {
+		var explained Size
+		for _, plane := range g.ControlPlanes {
+			if strings.HasPrefix(plane.Name, p.Name) {
+				explained.add(plane.Size)
+			}
+		}
+
+		return explained == p.Size || g.inControlPlane(p.Name) || slices.ContainsFunc(g.Prefixes, func(longer Group) bool {
 			return longer.Name != p.Name && strings.HasPrefix(longer.Name, p.Name) && longer.Size == p.Size
 		})
 	})
