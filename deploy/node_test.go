@@ -67,9 +67,12 @@ func TestNode(t *testing.T) {
 			}
 		}
 		out := k.kubectl(t, "--namespace=kube-system", "exec", "daemonset/etcd-monitor", "--",
-			"etcd-monitor", "ctl", "--config.file=/etc/etcd-monitor/config/etcd-monitor.yml", "endpoint", "health", "--cluster")
+			"etcd-monitor", "ctl", "endpoint", "health", "--cluster")
 		if !strings.Contains(out, "https://10.99.0.10:2379 is healthy") {
 			t.Errorf("ctl in the pod: %s", out)
+		}
+		for _, command := range advised(t) {
+			k.kubectl(t, append([]string{"--namespace=kube-system", "exec", "daemonset/etcd-monitor", "--"}, command...)...)
 		}
 	})
 	t.Run("the printed commands restore a backup", k.restores)
