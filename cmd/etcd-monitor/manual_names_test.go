@@ -18,6 +18,7 @@ import (
 var foreignFlags = []string{
 	"set", "values", "reuse-values", "reset-then-reuse-values", // helm
 	"from-file",                                                                                                                      // kubectl
+	"exporter.ca-file",                                                                                                               // etcd-monitor-operator
 	"recover-skip-hash-check",                                                                                                        // talosctl
 	"etcd-prefix", "etcd-servers", "etcd-servers-overrides", "etcd-compaction-interval", "event-ttl", "lease-reuse-duration-seconds", // kube-apiserver
 }
