@@ -16,7 +16,7 @@ import (
 
 // foreignFlags are flags of programs that are not linked into this test.
 var foreignFlags = []string{
-	"set", "values", "reuse-values", "reset-then-reuse-values", // helm
+	"set", "values", "reuse-values", "reset-then-reuse-values", "api-versions", // helm
 	"from-file",                                                                                                                      // kubectl
 	"exporter.ca-file",                                                                                                               // etcd-monitor-operator
 	"recover-skip-hash-check",                                                                                                        // talosctl
