@@ -22,12 +22,12 @@ func TestAll(t *testing.T) {
 			t.Errorf("%s has no title or description", d.Name)
 		}
 	}
-	for _, name := range []string{"fleet", "cluster", "member", "benchmark", "native"} {
+	for _, name := range []string{"fleet", "cluster", "member", "benchmark", "native", "apiserver"} {
 		if uids[name] != "etcd-monitor-"+name {
 			t.Errorf("the UID of %s is %q", name, uids[name])
 		}
 	}
-	if len(uids) != 5 {
+	if len(uids) != 6 {
 		t.Errorf("%d dashboards", len(uids))
 	}
 }

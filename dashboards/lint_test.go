@@ -251,7 +251,7 @@ func TestAlertsLeadHere(t *testing.T) {
 		}
 	}
 	found := 0
-	for _, file := range []string{"../rules/etcd-monitor.rules.yml", "../rules/etcd-native.rules.yml"} {
+	for _, file := range []string{"../rules/etcd-monitor.rules.yml", "../rules/etcd-native.rules.yml", "../rules/etcd-apiserver.rules.yml"} {
 		for _, m := range regexp.MustCompile(`dashboard_url: /d/([\w-]+)(?:\?(.*))?`).FindAllStringSubmatch(text(t, file), -1) {
 			found++
 			if variables[m[1]] == nil {

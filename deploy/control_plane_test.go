@@ -35,26 +35,36 @@ const etcdNodes, workers, podsPerNode = 3, 10, 110
 
 const adminToken = "admin"
 
-func startControlPlane(t *testing.T) *controlPlane {
+// startAPIServer starts only etcd and the API server, with further flags.
+func startAPIServer(t *testing.T, etcd etcdtest.Options, flags ...string) *controlPlane {
 	t.Helper()
 	k := &controlPlane{programs: tools(t), dir: t.TempDir()}
-	k.etcd = etcdtest.New(t, secured())
+	k.etcd = etcdtest.New(t, etcd)
 	server, ca, cert := freeport.For(t), k.etcd.CA().File, k.etcd.ClientCert()
 	k.server = server
 	host, port, err := net.SplitHostPort(server)
 	etcdtest.OK(t, err)
 	k.write(t, "tokens.csv", adminToken+",admin,1,system:masters\n")
 	k.kubeconfig(t, server)
-	k.start(t, "kube-apiserver",
+	k.start(t, "kube-apiserver", append(flags,
 		"--etcd-servers="+strings.Join(k.etcd.Endpoints(), ","), "--etcd-cafile="+ca, "--etcd-certfile="+cert.CertFile, "--etcd-keyfile="+cert.KeyFile,
 		"--bind-address="+host, "--advertise-address="+host, "--secure-port="+port, "--cert-dir="+k.file("server"),
 		"--token-auth-file="+k.file("tokens.csv"), "--authorization-mode=RBAC", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24",
 		// Any key can sign tokens.
-		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+cert.CertFile, "--service-account-signing-key-file="+cert.KeyFile)
+		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+cert.CertFile, "--service-account-signing-key-file="+cert.KeyFile)...)
 	etcdtest.Eventually(t, 3*startLimit, "the API server is ready", func() bool {
 		_, err := k.run(t, "", "kubectl", "get", "--raw=/readyz")
 		return err == nil
 	})
+	return k
+}
+
+func startControlPlane(t *testing.T) *controlPlane {
+	t.Helper()
+	k := startAPIServer(t, secured())
+	cert := k.etcd.ClientCert()
+	host, _, err := net.SplitHostPort(k.server)
+	etcdtest.OK(t, err)
 	login := []string{
 		"--kubeconfig=" + k.file("kubeconfig"), "--kube-api-qps=500", "--kube-api-burst=1000", "--bind-address=" + host,
 		"--leader-elect=false", // or they would exit when etcd fails

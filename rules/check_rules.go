@@ -128,7 +128,7 @@ func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
 }
 
 // ours matches our metrics and recorded series in an expression.
-var ours = regexp.MustCompile(`\betcd_monitor[a-zA-Z0-9_:]*`)
+var ours = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_:]*`)
 
 // quoted matches the strings of an expression, such as label values.
 var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")

@@ -158,7 +158,7 @@ func TestCheckRules(t *testing.T) {
 		return strings.Contains(metrics, "`"+name+"`") || strings.HasPrefix(name, "etcd_monitor_benchmark_") || strings.HasPrefix(name, "etcd_monitor_census_")
 	}
 	for _, file := range []string{
-		"etcd-monitor.rules.yml", "etcd-native.rules.yml",
+		"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules,
 		"../deploy/kubernetes/prometheusrule.yaml", "../deploy/kubernetes/prometheusrule-native.yaml",
 	} {
 		if err := rules.CheckRules(file, metric); err != nil {

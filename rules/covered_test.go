@@ -67,12 +67,12 @@ func carries(labels string, r rule) bool {
 // The tests show each alert firing with all its labels, and staying silent.
 func TestEveryAlertIsTested(t *testing.T) {
 	silent, firing := seen(t)
-	for _, name := range slices.Concat(alerts(t, exporterRules), alerts(t, nativeRules)) {
+	for _, name := range slices.Concat(alerts(t, exporterRules), alerts(t, nativeRules), alerts(t, apiServerRules)) {
 		if name != "EtcdMonitorWatchdog" && (len(firing[name]) == 0 || !silent[name]) {
 			t.Errorf("%s: in rules/tests, a promql_expr_test of ALERTS{alertname=%q} must return the alert (found: %v), and another one nothing (found: %v)", name, name, len(firing[name]) > 0, silent[name])
 		}
 	}
-	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
+	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		if r.Alert == "" || r.Alert == "EtcdMonitorWatchdog" {
 			continue
 		}
@@ -88,7 +88,7 @@ var labelUsed = regexp.MustCompile(`\$labels\.(\w+)`)
 // aggregation would leave a gap in the sentence.
 func TestMessagesNameLabelsThatAreThere(t *testing.T) {
 	_, firing := seen(t)
-	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
+	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		for part, text := range r.Annotations {
 			for _, m := range labelUsed.FindAllStringSubmatch(text, -1) {
 				if !slices.ContainsFunc(firing[r.Alert], func(labels string) bool {

@@ -32,8 +32,8 @@ const preface = `# Alerts
 
 Generated from the rules by ` + "`make docs`" + `. *After* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
 
-* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load both files: the alert names differ, and [our Alertmanager configuration](alerting.md) mutes duplicates from the second file.
-* Every alert has the labels ` + "`severity`" + ` (info, warning, critical; none for alerts that only mute others, and for the watchdog), ` + "`origin`" + ` (exporter or native), ` + "`kind`" + ` (what happened, the same word in both files) and ` + "`type`" + ` (the broad category), as well as ` + "`cluster`" + `, and ` + "`member`" + ` if it is about one member. Labels never contain measured values.
+* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all files: the alert names differ, and [our Alertmanager configuration](alerting.md) mutes duplicates.
+* Every alert has the labels ` + "`severity`" + ` (info, warning, critical; none for alerts that only mute others, and for the watchdog), ` + "`origin`" + ` (exporter, native or apiserver), ` + "`kind`" + ` (what happened, the same word in the first two files) and ` + "`type`" + ` (the broad category), as well as ` + "`cluster`" + `, and ` + "`member`" + ` if it is about one member. Labels never contain measured values.
 * ` + "`dashboard_url`" + ` is only a path until you set the address of Grafana: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
 
 ## Thresholds
@@ -55,6 +55,7 @@ clusters:
 var sections = []struct{ file, about string }{
 	{exporterRules, "Requires only etcd-monitor. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the digest, which is on by default."},
 	{nativeRules, "Requires only etcd's own metrics (3.4 to 3.7), scraped from the members or through `/proxy` of etcd-monitor. Replaces etcd's mixin. Give the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. `via` is `proxy` for members that are scraped through etcd-monitor. EtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires `--metrics=extensive`."},
+	{apiServerRules, "Requires only the metrics of Kubernetes' API server, and the quota, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
 }
 
 // lasting returns how long the condition must last, and how long the alert

@@ -24,6 +24,11 @@ func native(name, severity, kind string, labels ...string) alerttest.Alert {
 	return of(name, severity, append(labels, "origin", "native", "kind", kind)...)
 }
 
+// apiServer returns an alert of the rules for API servers, by the end of its name.
+func apiServer(name, severity string, labels ...string) alerttest.Alert {
+	return of("EtcdAPIServer"+name, severity, append(labels, "origin", "apiserver", "kind", name)...)
+}
+
 var (
 	quorumLost  = exporter("EtcdQuorumLost", "critical", "quorum_lost")
 	unreachable = exporter("EtcdClusterUnreachable", "critical", "cluster_unreachable")
@@ -99,6 +104,22 @@ var mutes = []struct {
 	{memberDown, exporter("EtcdProbeLatencyHigh", "warning", "probe_latency", "member", "m1", "op", "write"), false},
 	{native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), native("EtcdServerHeartbeatSendFailures", "warning", "heartbeat_send_failures", "instance", "m0:2379"), true},
 	{memberDown, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), false}, // warns of the next failure
+
+	// What the API server sees.
+	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseNearQuota", "warning", "storage", "etcd-0"), true},
+	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseNearQuota", "warning", "storage", "etcd-1"), false},
+	{apiServer("DatabaseNearQuota", "critical"), apiServer("DatabaseFillingUp", "warning"), true},
+	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseFillingUp", "warning", "storage", "etcd-1"), false},
+	{apiServer("DatabaseNearQuota", "critical"), apiServer("WritesFailing", "critical"), false},
+	{apiServer("WritesFailing", "critical"), apiServer("RequestsSlow", "warning"), true},
+	{apiServer("ResourceLarge", "warning", "resource", "pods"), apiServer("ResourceGrowing", "info", "resource", "pods"), true},
+	{apiServer("ResourceLarge", "warning", "resource", "pods"), apiServer("ResourceGrowing", "info", "resource", "events"), false},
+	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical"), true},
+	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical", "storage", "etcd-1"), false},
+	{exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical"), false},
+	{exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), apiServer("DatabaseFillingUp", "warning", "storage", "etcd-0"), true},
+	{noSpace, apiServer("WritesFailing", "critical"), true},
+	{unreachable, apiServer("WritesFailing", "critical"), false}, // perhaps only the exporter is cut off
 
 	// Alerts that are not ours are left alone.
 	{of("NodeDown", "critical"), of("NodeDown", "warning"), false},

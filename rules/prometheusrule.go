@@ -12,7 +12,7 @@ import (
 
 // Manifest is the metadata of a Kubernetes object.
 type Manifest struct {
-	Name      string // "": etcd-monitor or etcd-monitor-native
+	Name      string // "": etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
 	Namespace string // "" for none
 	Labels    map[string]string
 }
@@ -45,7 +45,7 @@ func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 		return nil, err
 	}
 	if m.Name == "" {
-		m.Name = map[string]string{Exporter: "etcd-monitor", Native: "etcd-monitor-native"}[name]
+		m.Name = map[string]string{Exporter: "etcd-monitor", Native: "etcd-monitor-native", APIServer: "etcd-monitor-apiserver"}[name]
 	}
 	if err := m.validate(); err != nil {
 		return nil, err

@@ -49,8 +49,8 @@ func runPromtool(t *testing.T, args ...string) (string, error) {
 	return string(out), err
 }
 
-// ruleFiles are the two rule files.
-var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"}
+// ruleFiles are the rule files.
+var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules}
 
 func TestRulesLint(t *testing.T) {
 	t.Parallel()
@@ -78,7 +78,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// bundled returns the rules of both files.
+// bundled returns the rules of all files.
 func bundled(t *testing.T) map[string][]rule {
 	t.Helper()
 	rules := map[string][]rule{}

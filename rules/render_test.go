@@ -21,7 +21,7 @@ import (
 
 // The binary contains the files in this directory.
 func TestRulesAreTheFiles(t *testing.T) {
-	for name, file := range map[string]string{rules.Exporter: "etcd-monitor.rules.yml", rules.Native: "etcd-native.rules.yml"} {
+	for name, file := range map[string]string{rules.Exporter: "etcd-monitor.rules.yml", rules.Native: "etcd-native.rules.yml", rules.APIServer: apiServerRules} {
 		got, err := rules.Rules(name, rules.Links{})
 		if err != nil || string(got) != read(t, file) {
 			t.Errorf("%s is not %s: %v", name, file, err)
@@ -47,7 +47,7 @@ func TestLinksAreReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := strings.Count(string(before), "runbook_url:")
-		if r := regexp.MustCompile(`runbook_url: https://wiki\.example\.com/etcd/Etcd\w+\.md\n`).FindAll(got, -1); len(r) != n || n < 30 {
+		if r := regexp.MustCompile(`runbook_url: https://wiki\.example\.com/etcd/Etcd\w+\.md\n`).FindAll(got, -1); len(r) != n || n < len(alerts(t, apiServerRules)) || n < 30 && name != rules.APIServer {
 			t.Errorf("%s: %d of %d runbooks are replaced", name, len(r), n)
 		}
 		if d := strings.Count(string(got), "dashboard_url: http://grafana:3000/g/d/etcd-monitor-"); d != n {

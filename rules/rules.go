@@ -18,14 +18,15 @@ import (
 var files embed.FS
 
 // Names of the rule files. Exporter needs only the exporter's metrics, Native
-// only etcd's own.
+// only etcd's own, and APIServer only those of Kubernetes' API server, and Quotas.
 const (
-	Exporter = "exporter"
-	Native   = "native"
+	Exporter  = "exporter"
+	Native    = "native"
+	APIServer = "apiserver"
 )
 
 // Names lists the rule files.
-var Names = []string{Exporter, Native}
+var Names = []string{Exporter, Native, APIServer}
 
 // RunbookBaseURL is the URL that runbook links in the rules start with.
 const RunbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
@@ -40,9 +41,9 @@ type Links struct {
 
 // Rules returns a rule file for Prometheus.
 func Rules(name string, l Links) ([]byte, error) {
-	file, ok := map[string]string{Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml"}[name]
+	file, ok := map[string]string{Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml", APIServer: "etcd-apiserver.rules.yml"}[name]
 	if !ok {
-		return nil, fmt.Errorf("unknown rules %q: use %s", name, strings.Join(Names, " or "))
+		return nil, fmt.Errorf("unknown rules %q: use one of %s", name, strings.Join(Names, ", "))
 	}
 	text, err := files.ReadFile(file)
 	if err != nil {

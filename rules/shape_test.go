@@ -97,7 +97,7 @@ func TestAlertsAreTheList(t *testing.T) {
 	}
 }
 
-// Both files may be loaded, so no alert name may be in both.
+// All files may be loaded, so no alert name may be in two.
 func TestFilesShareNoName(t *testing.T) {
 	file := map[string]string{}
 	for _, name := range ruleFiles {
@@ -121,12 +121,12 @@ var types = map[string]bool{
 }
 
 // origins is the label origin of each file's alerts.
-var origins = map[string]string{exporterRules: "exporter", nativeRules: "native"}
+var origins = map[string]string{exporterRules: "exporter", nativeRules: "native", apiServerRules: "apiserver"}
 
 // pages are the kinds of fault for which a person may be paged.
 var pages = strings.Fields(`quorum_lost cluster_unreachable split_brain cluster_id_mismatch network_partition alarm_active
 	data_inconsistent database_near_quota certificate_expiring wal_fsync_slow latency_slo_burn grpc_error_budget_burn monitor_down
-	revision_went_back member_data_differs`)
+	revision_went_back member_data_differs apiserver_database_near_quota apiserver_writes_failing`)
 
 func TestLabels(t *testing.T) {
 	for file, origin := range origins {
@@ -163,7 +163,7 @@ func TestLabels(t *testing.T) {
 			}
 		}
 		for typ, old := range types {
-			if old && !seen[typ] {
+			if old && !seen[typ] && file != apiServerRules { // an API server sees no members
 				t.Errorf("%s has no alert of type %s", file, typ)
 			}
 		}
@@ -217,7 +217,7 @@ func TestGroupsAreSmall(t *testing.T) {
 }
 
 // dashboardOf is the dashboard for each file's alerts.
-var dashboardOf = map[string]string{exporterRules: "etcd-monitor-cluster", nativeRules: "etcd-monitor-native"}
+var dashboardOf = map[string]string{exporterRules: "etcd-monitor-cluster", nativeRules: "etcd-monitor-native", apiServerRules: "etcd-monitor-apiserver"}
 
 const runbooks = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 

@@ -15,7 +15,7 @@ func TestRenderDashboards(t *testing.T) {
 	if code != 0 || errs != "" {
 		t.Fatalf("exit %d: %s%s", code, out, errs)
 	}
-	for _, name := range []string{"benchmark", "cluster", "fleet", "member", "native"} {
+	for _, name := range []string{"apiserver", "benchmark", "cluster", "fleet", "member", "native"} {
 		file := filepath.Join(dir, name+".json")
 		text, err := os.ReadFile(file)
 		if err != nil || !strings.Contains(out, file+"\n") {

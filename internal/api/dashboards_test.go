@@ -14,7 +14,7 @@ func TestDashboardsAreServed(t *testing.T) {
 	if code != 200 || !strings.HasPrefix(header.Get("Content-Type"), "text/html") {
 		t.Fatalf("%d %v", code, header)
 	}
-	for _, name := range []string{"fleet", "cluster", "member", "benchmark", "native"} {
+	for _, name := range []string{"fleet", "cluster", "member", "benchmark", "native", "apiserver"} {
 		if !strings.Contains(page, `href="`+name+`.json"`) {
 			t.Errorf("the list lacks %s", name)
 		}

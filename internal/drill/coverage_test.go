@@ -14,7 +14,13 @@ import (
 )
 
 // noDrill says why no drill can follow a section of a runbook.
-var noDrill = map[string]string{}
+var noDrill = map[string]string{
+	"EtcdAPIServerDatabaseNearQuota#diagnosis":  needsAPIServer,
+	"EtcdAPIServerDatabaseNearQuota#mitigation": needsAPIServer,
+	"EtcdAPIServerWritesFailing#diagnosis":      needsAPIServer,
+}
+
+const needsAPIServer = "it needs an API server: TestKubernetesManaged in deploy runs its commands"
 
 // aboutData matches the alerts about members, space and backups.
 var aboutData = regexp.MustCompile(`Member|Learner|FaultTolerance|Database|Compaction|Defrag|Snapshot(Never|TooOld|Unproven)`)
@@ -23,7 +29,7 @@ var aboutData = regexp.MustCompile(`Member|Learner|FaultTolerance|Database|Compa
 // about members, space and backups.
 func drilledRunbooks(t *testing.T) []string {
 	var names []string
-	for _, file := range []string{rules.Exporter, rules.Native} {
+	for _, file := range rules.Names {
 		text, err := rules.Rules(file, rules.Links{})
 		etcdtest.OK(t, err)
 		var content struct {

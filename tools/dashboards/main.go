@@ -1,5 +1,5 @@
 // Command dashboards writes the Grafana dashboards as JSON. They are defined by
-// the Go values below, which keeps the common parts of all five the same. `make
+// the Go values below, which keeps the common parts of all of them the same. `make
 // generate` runs it. A test fails if the files in dashboards/ are out of date.
 //
 // Grafana's own SDK is 16 MB of generated code, and lacks some options. A test, not the
@@ -27,7 +27,7 @@ func main() {
 // all returns the dashboards by file name.
 func all() map[string]*dashboard {
 	return map[string]*dashboard{
-		"fleet": fleet(), "cluster": cluster(), "member": member(), "benchmark": benchmark(), "native": native(),
+		"fleet": fleet(), "cluster": cluster(), "member": member(), "benchmark": benchmark(), "native": native(), "apiserver": apiServer(),
 	}
 }
 
