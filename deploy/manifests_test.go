@@ -95,7 +95,7 @@ func TestChartRulesAreRendered(t *testing.T) {
 	made := objects(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
 		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
 	var want []any
-	for _, name := range rules.Names {
+	for _, name := range []string{rules.Exporter, rules.Native} {
 		text, err := rules.PrometheusRule(name, rules.Links{Runbooks: "https://runbooks.example.com/etcd", Dashboards: "https://grafana.example.com"}, rules.Manifest{})
 		if err != nil {
 			t.Fatal(err)

@@ -1,7 +1,14 @@
 # Where etcd runs: kubeadm, k3s, rke2, talos, kops, or external (set endpoints).
 # "auto" detects it. This works with helm install, but not with helm template
-# (Argo CD).
+# (Argo CD). "managed" is for EKS, GKE, AKS and others without access to etcd: it
+# installs no exporter, only what apiServer describes.
 preset: auto
+
+# Alerts and a dashboard that need only the API server's metrics. See docs/managed.md.
+apiServer:
+  # The quota of etcd's database, such as 8GiB, which no metric reports. If it is set,
+  # they are installed, with any preset. The preset managed requires it.
+  quota: ""
 
 # Value of the label cluster in all metrics and alerts. Must be unique.
 clusterName: default

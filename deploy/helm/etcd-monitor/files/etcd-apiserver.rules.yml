@@ -38,12 +38,6 @@ groups:
             last_over_time(apiserver_request_total{resource="namespaces"}[5m])
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
 
-      - record: etcd_apiserver:quota_bytes
-        expr: >-
-          min by (cluster) (etcd_apiserver:configured_quota_bytes{cluster!=""} > 0)
-          or group by (cluster) (etcd_apiserver:scraped or last_over_time(etcd_apiserver:db_size_bytes[5m]))
-          * on () group_left min(etcd_apiserver:configured_quota_bytes{cluster=""} > 0)
-
       # The size of the file, free pages included, which is what etcd compares with its
       # quota. Each scrape may reach another member, hence the maximum over time.
       #
@@ -66,6 +60,12 @@ groups:
             or max_over_time(etcd_db_total_size_in_bytes[5m]) > 0
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
 
+      - record: etcd_apiserver:quota_bytes
+        expr: >-
+          min by (cluster) (etcd_apiserver:configured_quota_bytes{cluster!=""} > 0)
+          or group by (cluster) (etcd_apiserver:scraped or etcd_apiserver:db_size_bytes)
+          * on () group_left min(etcd_apiserver:configured_quota_bytes{cluster=""} > 0)
+
       # Since 1.34 the group has its own label. `resource` here is always what kubectl
       # accepts, such as pods or deployments.apps.
       - record: etcd_apiserver:objects
@@ -86,7 +86,8 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
 
       # Successful requests that change objects, per second. Reviews and tokens are not
-      # stored. The metrics of requests to etcd name resources by their Go types before 1.34.
+      # stored. The metrics of requests to etcd would not do: before 1.34 they have a label
+      # `type` with names that kubectl does not accept.
       - record: etcd_apiserver:writes:rate5m
         expr: >-
           sum by (cluster, resource) (label_replace(label_join(
@@ -171,10 +172,10 @@ groups:
       - alert: EtcdAPIServerDatabaseFillingUp
         expr: >-
           (
-            (etcd_apiserver:db_size_bytes * -1 + on (cluster) group_left etcd_apiserver:quota_bytes) / (deriv(etcd_apiserver:db_size_bytes[10m]) > 0) < 3 * 3600
+            (etcd_apiserver:quota_bytes - on (cluster) group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[10m]) > 0) < 3 * 3600
             and etcd_apiserver:db_size_bytes + 3 * 3600 * deriv(etcd_apiserver:db_size_bytes[10m] offset 10m) > on (cluster) group_left etcd_apiserver:quota_bytes
             or
-            (etcd_apiserver:db_size_bytes * -1 + on (cluster) group_left etcd_apiserver:quota_bytes) / (deriv(etcd_apiserver:db_size_bytes[2h]) > 0) < 24 * 3600
+            (etcd_apiserver:quota_bytes - on (cluster) group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[2h]) > 0) < 24 * 3600
             and etcd_apiserver:db_size_bytes + 24 * 3600 * deriv(etcd_apiserver:db_size_bytes[2h] offset 2h) > on (cluster) group_left etcd_apiserver:quota_bytes
           ) > 0
           and etcd_apiserver:db_size_bytes / on (cluster) group_left etcd_apiserver:quota_bytes > 0.3

@@ -3,6 +3,7 @@
 {{- $_ := fromYaml `
 access: {tls: false}
 alertmanager: {labels: {}}
+apiServer: {}
 backup: {volume: {}}
 config: {}
 dashboards: {labels: {}}
@@ -88,7 +89,7 @@ fsGroup: {{ $user }}
 {{- end }}
 {{- end }}
 {{- if not $found }}
-{{- fail (printf "\n\nWhere is etcd? %s\nSet preset to kubeadm, k3s, rke2, talos or kops, or give the endpoints of an external etcd.\nManaged clusters (EKS, GKE, AKS) do not give access to their etcd.\n" (ternary "It cannot be detected from the nodes." "Helm cannot read the nodes of the cluster." (gt (len $nodes) 0))) }}
+{{- fail (printf "\n\nWhere is etcd? %s\nSet preset to kubeadm, k3s, rke2, talos or kops, or give the endpoints of an external etcd.\nFor a managed cluster (EKS, GKE, AKS), set preset=managed and apiServer.quota: its etcd is then monitored through the API server.\n" (ternary "It cannot be detected from the nodes." "Helm cannot read the nodes of the cluster." (gt (len $nodes) 0))) }}
 {{- $found = "kubeadm" }}{{/* only for helm lint, which ignores fail */}}
 {{- end }}
 {{- $found }}

@@ -1,4 +1,5 @@
 {{- include "etcd-monitor.defaults" . -}}
+{{- if include "etcd-monitor.exporter" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,3 +7,4 @@ metadata:
 data:
   etcd-monitor.yml: |
     {{- include "etcd-monitor.config" . | nindent 4 }}
+{{- end }}

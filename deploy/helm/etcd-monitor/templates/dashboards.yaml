@@ -2,6 +2,7 @@
 {{- if .Values.dashboards.enabled }}
 {{- range $path, $_ := .Files.Glob "files/dashboards/*.json" }}
 {{- $file := base $path }}
+{{- if ternary $.Values.apiServer.quota (include "etcd-monitor.exporter" $) (eq $file "apiserver.json") }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -18,5 +19,6 @@ data:
   # The name must be unique: the sidecar writes all files to one directory.
   etcd-monitor-{{ $file }}: |
     {{- $.Files.Get $path | trim | nindent 4 }}
+{{- end }}
 {{- end }}
 {{- end }}

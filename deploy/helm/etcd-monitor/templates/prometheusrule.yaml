@@ -1,5 +1,5 @@
 {{- include "etcd-monitor.defaults" . -}}
-{{- if include "etcd-monitor.operator" . }}
+{{- if and (include "etcd-monitor.operator" .) (include "etcd-monitor.exporter" .) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 {{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}

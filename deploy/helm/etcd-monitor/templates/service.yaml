@@ -1,4 +1,5 @@
 {{- include "etcd-monitor.defaults" . -}}
+{{- if include "etcd-monitor.exporter" . -}}
 {{- if and (eq (toString .Values.prometheusOperator.enabled) "auto") (not (include "etcd-monitor.operator" .)) -}}
 # No ServiceMonitor and no alerts: the Prometheus Operator was not found. With helm template, set prometheusOperator.enabled.
 {{ end -}}
@@ -15,3 +16,4 @@ spec:
     {{- include "etcd-monitor.selector" . | nindent 4 }}
   ports:
     - {name: http, port: 8080, targetPort: http}
+{{- end }}

@@ -1,5 +1,5 @@
 {{- include "etcd-monitor.defaults" . -}}
-{{- if include "etcd-monitor.operator" . }}
+{{- if and (include "etcd-monitor.operator" .) (include "etcd-monitor.exporter" .) }}
 {{- $tls := .Values.access.tls }}
 {{- $endpoint := .Values.prometheusOperator.endpoint }}
 {{- if and $tls (not $endpoint.tlsConfig) }}

@@ -1,4 +1,5 @@
 {{- include "etcd-monitor.defaults" . -}}
+{{- if include "etcd-monitor.exporter" . -}}
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- $onNodes := not (empty $place) }}
 {{- $hostFiles := and $onNodes (not .Values.tls.secretName) }}
@@ -248,3 +249,4 @@ spec:
         {{- if $onNodes }}{{ $volume = dict "hostPath" (dict "path" "/var/lib/etcd-monitor" "type" "DirectoryOrCreate") }}{{ end }}
         - {{ merge (dict "name" "history") ($file.volume | default $volume) | toJson }}
         {{- end }}
+{{- end }}

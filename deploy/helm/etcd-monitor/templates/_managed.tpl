@@ -1,0 +1,51 @@
+{{/* Managed control planes, whose etcd is monitored through the API server. */}}
+
+{{/* "yes" unless the preset is managed. */}}
+{{- define "etcd-monitor.exporter" -}}
+{{- if ne (include "etcd-monitor.preset" .) "managed" }}yes{{ end }}
+{{- end }}
+
+{{/* apiServer.quota in bytes. The schema has checked its form. */}}
+{{- define "etcd-monitor.quota" -}}
+{{- $quota := .Values.apiServer.quota }}
+{{- $bytes := int64 $quota }}
+{{- if kindIs "string" $quota }}
+{{- $units := dict "" 1 "KiB" 1024 "MiB" 1048576 "GiB" 1073741824 }}
+{{- $bytes = mul (regexFind "^[0-9]+" $quota | atoi) (get $units (regexFind "[A-Za-z]*$" $quota)) }}
+{{- end }}
+{{- if lt $bytes 1048576 }}{{ fail "\n\napiServer.quota is less than 1MiB: add a unit, as in 8GiB.\n" }}{{ end }}
+{{- $bytes }}
+{{- end }}
+
+{{/* Refuses values with which the preset managed would monitor less than they ask for. */}}
+{{- define "etcd-monitor.managed.check" -}}
+{{- $v := .Values }}
+{{- if not $v.apiServer.quota }}
+{{- fail "\n\nThe preset managed needs apiServer.quota, because the API server does not report the quota of etcd.\nSet it to your provider's limit, such as 8GiB, or to 2GiB, etcd's default, if it is unknown.\n" }}
+{{- end }}
+{{- if and (eq (toString $v.prometheusOperator.enabled) "auto") (not (include "etcd-monitor.operator" .)) }}
+{{- fail "\n\nThe Prometheus Operator was not found, so there would be no alerts. With helm template, set prometheusOperator.enabled=true.\nFor another Prometheus, set it to false, and load the output of: etcd-monitor render rules apiserver --quota=SIZE\n" }}
+{{- end }}
+
+{{- $asked := dict "endpoints" $v.endpoints "config" $v.config "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
+{{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
+{{- $asked = merge $asked (dict "prometheusOperator.nativeRules" $v.prometheusOperator.nativeRules "alertmanager.receivers.watchdog" ($v.alertmanager.receivers | default dict).watchdog) }}
+{{- range $name, $value := $asked }}
+{{- if $value }}{{ fail (printf "\n\n%s needs the exporter, which the preset managed does not install.\n" $name) }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd-monitor.managed.notes" -}}
+etcd is monitored through the metrics of the API server, with a quota of {{ include "etcd-monitor.quota" . }} bytes. There is no exporter.
+{{ if include "etcd-monitor.operator" . }}
+Your Prometheus must scrape the API server. Check that it works: after a minute, this query returns the fraction of the quota that is used.
+
+  etcd_apiserver:db_size_bytes / on (cluster) group_left etcd_apiserver:quota_bytes
+{{- else }}
+There are no alerts yet, and the dashboard is empty, until your Prometheus loads the output of:
+
+  etcd-monitor render rules apiserver --quota={{ include "etcd-monitor.quota" . }}
+{{- end }}
+
+What cannot be known this way: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/managed.md
+{{- end }}
