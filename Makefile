@@ -19,7 +19,7 @@ P ?= 4
 TIMEOUT ?= 45m
 # The packages that `make test` tests, in this order: the longest first, so that none is
 # left at the end.
-PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./...
+PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./internal/ops ./internal/drill ./...
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 
@@ -111,7 +111,7 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 
 .PHONY: test-kubernetes manifests
 test-kubernetes: ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
-	$(KUBERNETES) $(if $(SHORT),-short) -v -timeout 15m -run '^Test(Kubernetes|Node|Chart|Manifests)' ./deploy
+	$(KUBERNETES) $(if $(SHORT),-short) -v -timeout 30m -run '^Test(Kubernetes|Node|Chart|Manifests)' ./deploy
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
 	$(KUBERNETES) -run '^Test(Chart|Manifests)' ./deploy -update

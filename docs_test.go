@@ -63,7 +63,7 @@ var otherFlags = regexp.MustCompile(`^(collector\.[a-z]+$|web\.(listen-address|c
 // Metrics and flags that a document names must exist. This works because the code
 // has their names as whole literals.
 func TestDocumentsNameWhatExists(t *testing.T) {
-	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/census")
+	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/census") + source(t, "internal/operator")
 	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/config")
 	for name, text := range documents(t) {
 		for _, found := range metric.FindAllString(text, -1) {

@@ -159,7 +159,7 @@ func (r *replica) has(t *testing.T, limit time.Duration, path, text string, want
 func (k *controlPlane) operates(t *testing.T) {
 	const soon, rotation = 10 * time.Second, 30 * time.Second
 	c := etcdtest.New(t, secured())
-	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={team}", "--set=extraArgs={--collector.hash}"}
+	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={team}", "--set=extraArgs={--collector.hash,--collector.hash.interval=10s}"}
 	k.kubectl(t, "create", "namespace", "team")
 	k.helm(t, append([]string{"install", "etcd-monitor", chart, "--create-namespace"}, values...)...)
 	k.kubectl(t, "wait", "--for=condition=Established", "--timeout=1m", "customresourcedefinitions", "etcdclusters.etcd.clay.io", "etcdinspections.etcd.clay.io")

@@ -17,7 +17,7 @@ import (
 // foreignFlags are flags of programs that are not linked into this test.
 var foreignFlags = []string{
 	"set", "values", "reuse-values", "reset-then-reuse-values", "api-versions", // helm
-	"from-file",                                                                                                                      // kubectl
+	"from-file", "context", "delete-emptydir-data", // kubectl
 	"exporter.ca-file",                                                                                                               // etcd-monitor-operator
 	"recover-skip-hash-check",                                                                                                        // talosctl
 	"etcd-prefix", "etcd-servers", "etcd-servers-overrides", "etcd-compaction-interval", "event-ttl", "lease-reuse-duration-seconds", // kube-apiserver

@@ -198,7 +198,7 @@ func TestEveryStreamIsLimited(t *testing.T) {
 	fill := strings.NewReplacer("{cluster}", "prod", "{member}", "m0", "{$}", "")
 	limit := func(a *api) {
 		a.Settings.MaxConcurrent = most
-		*a = *newAPI(a.Options) //nolint:govet // it is not in use yet
+		*a = *newAPI(a.Options)
 	}
 
 	var routes []route

@@ -148,22 +148,22 @@ func (p *Process) result() (string, error) {
 // Run runs commands on this machine, and returns what they print. Each must succeed.
 func (m *Machine) Run(commands ...string) string {
 	m.site.T.Helper()
-	var all string
+	var all strings.Builder
 	for _, command := range commands {
-		all += m.Start(command).Wait()
+		all.WriteString(m.Start(command).Wait())
 	}
-	return all
+	return all.String()
 }
 
 // Try is like Run for commands that may fail because of the fault.
 func (m *Machine) Try(commands ...string) string {
 	m.site.T.Helper()
-	var all string
+	var all strings.Builder
 	for _, command := range commands {
 		output, _ := m.Start(command).result() // the caller judges by the output
-		all += output
+		all.WriteString(output)
 	}
-	return all
+	return all.String()
 }
 
 // Refused runs a command that must fail, and returns what it prints.

@@ -87,7 +87,7 @@ func consistency(a *answer) (metav1.ConditionStatus, string) {
 	case voters == 1:
 		return metav1.ConditionUnknown, "The data were not compared, because there is only one voting member."
 	case c == nil:
-		return metav1.ConditionUnknown, "No member is behind, but their data were not compared. That needs --collector.hash in extraArgs of the chart."
+		return metav1.ConditionUnknown, "No member is behind, but their data were not compared. With --collector.hash in extraArgs of the chart, that happens after five minutes by default."
 	case c.Differs == nil || c.Members < voters:
 		return metav1.ConditionUnknown, fmt.Sprintf("The data of only %d of %d voting members could be compared. If authentication is enabled, that needs the role root.", c.Members, voters)
 	case *c.Differs:

@@ -114,7 +114,7 @@ func TestInspections(t *testing.T) {
 		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": false}}`, "Passed", "No member is behind, and all voting members had the same data at the last comparison."},
 		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": true}}`, "Failed", "The members have different data."},
 		{"consistency", `{` + two + `, "data_comparison": {"members": 0}}`, "Unknown", "The data of only 0 of 2 voting members could be compared. If authentication is enabled, that needs the role root."},
-		{"consistency", `{` + two + `}`, "Unknown", "No member is behind, but their data were not compared. That needs --collector.hash in extraArgs of the chart."},
+		{"consistency", `{` + two + `}`, "Unknown", "No member is behind, but their data were not compared. With --collector.hash in extraArgs of the chart, that happens after five minutes by default."},
 		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 0}]}`, "Unknown", "The data were not compared, because there is only one voting member."},
 		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5001}, {"name": "m2"}]}`, "Failed", "More than 5000 changes behind: m1."},
 		{"consistency", twoOfThree, "Unknown", "Not all members respond: m3."},

@@ -90,7 +90,7 @@ func (c *simCluster) compare(comparison config.Comparison) measurement {
 
 // proposed: "The conditions must hold throughout the duration. It begins anew after one
 // measurement against them, if they cannot be measured for more than a minute (or two intervals,
-// if that is longer), and when etcd-monitor restarts."
+// if that is longer), and when etcd-monitor restarts".
 func (w *simWorld) proposed(e *simExporter, p *simPolicy) bool {
 	looks := e.looks[p.index]
 	if looks[len(looks)-1].saw != holding {
@@ -205,7 +205,7 @@ func (w *simWorld) limitsOf(e *simExporter, p *simPolicy) []simObstacle {
 	return found
 }
 
-// givenUp: "After three failures in a row, a policy stops."
+// givenUp: "After three failures in a row, a policy stops".
 func (w *simWorld) givenUp(policy int) bool {
 	failures := 0
 	for _, r := range w.history {
@@ -245,14 +245,14 @@ func (p *simPolicy) until(obstacles []simObstacle) time.Time {
 }
 
 // leftBehind: "If another process has held it for 15 minutes, or its time is as far in the future,
-// EtcdLockLeftBehind fires."
+// EtcdLockLeftBehind fires".
 func (w *simWorld) leftBehind(e *simExporter) bool {
 	return w.lock != nil && !w.busy(e) && w.wall(e).Sub(w.lock.Since).Abs() >= 15*time.Minute
 }
 
 // failureAlert is the runbook EtcdRemedyFailed: "The alert fires for at least five minutes from
 // when an etcd-monitor learns of the failure, and then until the problem is gone or a later remedy
-// has helped. If the problem returns, the alert does only if the policy has stopped."
+// has helped. If the problem returns, the alert does only if the policy has stopped".
 func (w *simWorld) failureAlert(e *simExporter, r *simRemedy) bool {
 	news, looks := e.learned[r], e.looks[r.policy]
 	if w.givenUp(r.policy) && looks[len(looks)-1].saw == holding {

@@ -266,7 +266,7 @@ func (w *simWorld) drawPolicy(i int) {
 	}
 
 	var err error
-	p.When, err = config.ParseWhen(fmt.Sprint(p.conditions, " for ", max(time.Minute, pick[time.Duration](w, 0, 1, 3, 6)*w.interval)))
+	p.When, err = config.ParseWhen(fmt.Sprint(p.conditions, " for ", max(time.Minute, pick(w, 0, w.interval, 3*w.interval, 6*w.interval))))
 	if err == nil && w.chance(0.25) {
 		p.from = 30 * w.rand.IntN(48)
 		p.to = (p.from + 30*(1+w.rand.IntN(47))) % 1440
