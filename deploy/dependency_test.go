@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,14 +38,64 @@ func under(flags []string, aliases ...string) (all []string) {
 	return all
 }
 
-// Each alias has objects of its own, which select only its pods.
+// An alias alone changes no name or selector.
+func TestChartIgnoresItsAlias(t *testing.T) {
+	for alias, flags := range map[string][]string{
+		"orders": withBackups, "searchEtcd": withOperator, "named": {withBackups[0], "--set=nameOverride=watch"},
+	} {
+		want := lasting(t, render(t, "my-watch", chart, flags...))
+		got := lasting(t, render(t, "my-watch", umbrella(t, chart, alias), under(flags, alias)...))
+		if slices.Sort(want); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+			t.Errorf("under the alias %s: %q, want %q", alias, got, want)
+		}
+	}
+}
+
+// Two aliases with one name are refused. Either printed value mends that, and the other alias keeps its objects.
+func TestChartAdvisesAliases(t *testing.T) {
+	advice := regexp.MustCompile(`If (\S+) is new, set (\S+)`)
+	for _, tt := range []struct{ release, first, second, values, want string }{
+		{"base", "first", "second", "", "set second.nameOverride=second\n"},
+		{"base", "etcd-monitor", "searchEtcd", "", "set searchEtcd.nameOverride=search-etcd\n"},
+		{"etcd-monitor-second", "first", "second", "", "second.fullnameOverride=etcd-monitor-second-second\n"},
+		{"base", "first", "second", "fullnameOverride=same", "second.fullnameOverride=base-second\n"},
+	} {
+		flags := slices.Clone(small)
+		if tt.values != "" {
+			flags = append(flags, "--set="+tt.values)
+		}
+		installed := lasting(t, render(t, tt.release, chart, flags...))
+
+		parent, both := umbrella(t, chart, tt.first, tt.second), under(flags, tt.first, tt.second)
+		_, err := rendered(t, tt.release, parent, both...)
+		if err == nil || !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), "should keep its name") {
+			t.Fatalf("%v: %v", tt, err)
+		}
+		printed := advice.FindAllStringSubmatch(err.Error(), -1)
+		if len(printed) != 2 || printed[0][1] == printed[1][1] {
+			t.Fatalf("there is no advice for each alias: %v", err)
+		}
+
+		for _, match := range printed {
+			all := render(t, tt.release, parent, append(both, "--set="+match[2])...)
+			valid(t, all)
+			now := lasting(t, all)
+			if len(now) != 2*len(installed) || slices.ContainsFunc(installed, func(line string) bool { return !slices.Contains(now, line) }) {
+				t.Errorf("with %s: %q, want %q and as many others", match[2], now, installed)
+			}
+		}
+	}
+}
+
+// With a name of its own, each alias has its own objects, which select only its pods.
 func TestChartUnderAliases(t *testing.T) {
 	aliases := []string{"orders", "orders-cluster", "searchEtcd"}
 	parent := umbrella(t, chart, aliases...)
-	for _, release := range []string{"orders-cluster-search-etcd", strings.Repeat("n", 53)} {
-		valid(t, render(t, release, parent, under(withBackups, aliases...)...))
+	const names = "--set=orders.nameOverride=orders,orders-cluster.nameOverride=orders-cluster,searchEtcd.nameOverride=searchEtcd"
+	for _, release := range []string{"search-etcd", strings.Repeat("n", 53)} {
+		valid(t, render(t, release, parent, append(under(withBackups, aliases...), names)...))
 
-		all := render(t, release, parent, under(withOperator, aliases...)...)
+		all := render(t, release, parent, append(under(withOperator, aliases...), names)...)
 		valid(t, all)
 		if got := len(ofKind(all, "CustomResourceDefinition")); got != 2 {
 			t.Errorf("%d CustomResourceDefinitions", got)
@@ -74,9 +125,10 @@ func TestChartUnderAliases(t *testing.T) {
 func TestChartRefusesRivals(t *testing.T) {
 	parent := umbrella(t, chart, "a", "b")
 	external := under([]string{"--set=endpoints={https://10.0.0.1:2379}"}, "a", "b")
+	external = append(external, "--set=b.nameOverride=other")
 	for values, want := range map[string]string{
 		"a.fullnameOverride=same,b.fullnameOverride=same":                     "both have the name same",
-		"a.nameOverride=b,a.fullnameOverride=other":                           "both have the label",
+		"a.nameOverride=other,a.fullnameOverride=own":                         "both have the label",
 		"a.clusterName=default,b.clusterName=default":                         "its own clusterName",
 		"a.preset=kubeadm,b.preset=kubeadm,a.endpoints=null,b.endpoints=null": "its own port",
 	} {

@@ -67,23 +67,20 @@ func (k *controlPlane) upgrades(t *testing.T) {
 	}
 }
 
-// upgradesAlias: objects from the time when the alias was ignored are not replaced unasked.
+// upgradesAlias: an alias keeps its objects, also when a second one joins it.
 func (k *controlPlane) upgradesAlias(t *testing.T) {
 	values := under(small, "orders")
 	etcdtest.OK(t, k.release(t, "alias", "base", umbrella(t, earlierChart(t, earlierCommits[0]), "orders"), values...))
 	before := k.inventory(t, "alias")
 
-	parent := umbrella(t, chart, "orders")
-	if err := k.release(t, "alias", "base", parent, values...); err == nil || !strings.Contains(err.Error(), "Set orders.nameOverride to etcd-monitor") {
-		t.Fatalf("without nameOverride: %v", err)
-	}
-	values = append(values, "--set=orders.nameOverride=etcd-monitor")
-	etcdtest.OK(t, k.release(t, "alias", "base", parent, values...))
+	etcdtest.OK(t, k.release(t, "alias", "base", umbrella(t, chart, "orders"), values...))
 	if after := k.inventory(t, "alias"); after != before {
 		t.Errorf("before the upgrade:\n%safter it:\n%s", before, after)
 	}
 
-	etcdtest.OK(t, k.release(t, "alias", "base", umbrella(t, chart, "orders", "search"), append(values, under(small, "search")...)...))
+	values = append(values, under(small, "search")...)
+	values = append(values, "--set=search.nameOverride=search")
+	etcdtest.OK(t, k.release(t, "alias", "base", umbrella(t, chart, "orders", "search"), values...))
 	if got := k.get(t, "{.items[*].metadata.name}", "deployments", "--namespace=alias"); got != "base-etcd-monitor base-search" {
 		t.Errorf("with a second alias, the Deployments are %s", got)
 	}

@@ -109,7 +109,7 @@ operator:
     limits: {memory: 256Mi}
 
 # Replaces "etcd-monitor" in the names of objects and in the label app.kubernetes.io/name.
-# In a dependency, the default is its alias.
+# An alias changes no name: if a release has this chart several times, set it for all but one.
 nameOverride: ""
 # The name of the objects, instead of RELEASE-etcd-monitor.
 fullnameOverride: ""

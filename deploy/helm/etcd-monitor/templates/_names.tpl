@@ -1,8 +1,13 @@
 {{/* Names and labels. Those of existing installations must not change: see deploy/names_test.go. */}}
 
-{{/* The label app.kubernetes.io/name. In a dependency, .Chart.Name is the alias, which may have capitals. */}}
+{{/* The label app.kubernetes.io/name. */}}
 {{- define "etcd-monitor.application" -}}
-{{- $words := regexReplaceAll "([a-z0-9])([A-Z])" (.Values.nameOverride | default .Chart.Name) "${1}-${2}" | lower }}
+{{- include "etcd-monitor.words" (.Values.nameOverride | default "etcd-monitor") }}
+{{- end }}
+
+{{/* Makes a text fit for a name: ordersEtcd becomes orders-etcd. */}}
+{{- define "etcd-monitor.words" -}}
+{{- $words := regexReplaceAll "([a-z0-9])([A-Z])" . "${1}-${2}" | lower }}
 {{- include "etcd-monitor.fit" (list 63 (regexReplaceAll "[^a-z0-9]+" $words "-" | trimAll "-")) }}
 {{- end }}
 
@@ -15,7 +20,7 @@
 {{- end }}
 {{- end }}
 
-{{/* The name without an alias or an override. It has the whole name of the release, at most 53 characters. */}}
+{{/* The name without an override. It has the whole name of the release, at most 53 characters. */}}
 {{- define "etcd-monitor.name.plain" -}}
 {{- if contains "etcd-monitor" .Release.Name }}{{ .Release.Name }}
 {{- else }}{{ printf "%s-etcd-monitor" .Release.Name | trunc 63 | trimSuffix "-" }}
@@ -27,8 +32,7 @@
 {{- $application := include "etcd-monitor.application" . }}
 {{- if .Values.fullnameOverride }}{{ include "etcd-monitor.fit" (list 63 .Values.fullnameOverride) }}
 {{- else if eq $application "etcd-monitor" }}{{ include "etcd-monitor.name.plain" . }}
-{{- /* The name of a release may contain two aliases, so they are always appended. */}}
-{{- else if and (eq .Chart.Name "etcd-monitor") (contains $application .Release.Name) }}{{ .Release.Name }}
+{{- else if contains $application .Release.Name }}{{ .Release.Name }}
 {{- else }}{{ include "etcd-monitor.fit" (list 63 (print .Release.Name "-" $application)) }}
 {{- end }}
 {{- end }}
@@ -53,7 +57,7 @@
 {{- end }}
 {{- end }}
 
-{{/* How the ConfigMaps of dashboards begin. The dashboard "cluster" of the alias etcd is not the alias etcd-cluster. */}}
+{{/* How the ConfigMaps of dashboards begin. The dashboard "cluster" of the name etcd must not take the name etcd-cluster. */}}
 {{- define "etcd-monitor.name.dashboards" -}}
 {{- include "etcd-monitor.name" . }}{{ if ne (include "etcd-monitor.application" .) "etcd-monitor" }}-dashboard{{ end }}
 {{- end }}

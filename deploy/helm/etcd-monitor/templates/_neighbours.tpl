@@ -25,26 +25,35 @@ Takes the root and a key. .Release is the only map that all charts of a release 
 {{- if ne $first $root.Template.BasePath }}{{ dir $first | base }}{{ end }}
 {{- end }}
 
-{{/* Refuses values with which this chart would replace another alias, or its own earlier objects. */}}
+{{/*
+The values that give this alias a label and a name of its own. Takes the root, and whether its name is taken.
+nameOverride does not change the name beside a fullnameOverride, or if the name of the release contains it.
+*/}}
+{{- define "etcd-monitor.overrides" -}}
+{{- $root := index . 0 }}
+{{- $path := dir $root.Template.BasePath | splitList "/charts/" | rest | join "." }}
+{{- $own := include "etcd-monitor.words" $root.Chart.Name }}
+{{- if eq $own (include "etcd-monitor.application" $root) }}{{ $own = print $own "-2" }}{{ end }}
+{{- printf "%s.nameOverride=%s" $path $own }}
+{{- if ternary (index . 1) (contains $own $root.Release.Name) (not (empty $root.Values.fullnameOverride)) }}
+{{- printf ",%s.fullnameOverride=%s-%s" $path $root.Release.Name $own }}
+{{- end }}
+{{- end }}
+
+{{/* Refuses values with which this chart would replace another alias. It cannot know which of the two is new. */}}
 {{- define "etcd-monitor.apart" -}}
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail (printf "\n\nenabled=false has no effect by itself: add \"condition: %s.enabled\" to the dependency in your Chart.yaml.\n" .Chart.Name) }}
 {{- end }}
 
-{{- $application := include "etcd-monitor.application" . }}
-{{- range list (print "the name " (include "etcd-monitor.name" .)) (print "the label app.kubernetes.io/name=" $application) }}
-{{- $what := . }}
+{{- $name := print "the name " (include "etcd-monitor.name" .) }}
+{{- range $what := list $name (print "the label app.kubernetes.io/name=" (include "etcd-monitor.application" .)) }}
+{{- $key := print "etcd-monitor: advice on " $what }}
+{{- $advice := printf "If %s is new, set %s" $.Chart.Name (include "etcd-monitor.overrides" (list $ (eq $what $name))) }}
 {{- with include "etcd-monitor.rival" (list $ $what) }}
-{{- fail (printf "\n\n%s and %s both have %s: give them different aliases, or different values of nameOverride and fullnameOverride.\n" . $.Chart.Name $what) }}
+{{- fail (printf "\n\nThe aliases %s and %s both have %s.\n  %s\n  %s\nThe one that is installed already should keep its name, or its objects and its volume claim are replaced.\n" $.Chart.Name . $what $advice (get $.Release $key)) }}
 {{- end }}
-{{- end }}
-
-{{- /* Charts that ignored the alias did not set the label part-of. */}}
-{{- if and .Release.IsUpgrade (ne $application "etcd-monitor") (not .Values.nameOverride) }}
-{{- $service := lookup "v1" "Service" .Release.Namespace (include "etcd-monitor.name.plain" .) }}
-{{- if and (include "etcd-monitor.ours" (list . $service)) (not (dig "metadata" "labels" "app.kubernetes.io/part-of" "" $service)) }}
-{{- fail (printf "\n\nThe objects of this release are called %s, and the alias %s would replace them.\nSet %s.nameOverride to etcd-monitor to keep them, or to %s for new ones.\n" $service.metadata.name .Chart.Name .Chart.Name $application) }}
-{{- end }}
+{{- $_ := set $.Release $key $advice }}
 {{- end }}
 {{- end }}
 
