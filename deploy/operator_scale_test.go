@@ -77,11 +77,17 @@ func (k *controlPlane) scales(t *testing.T) {
 		t.Fatalf("%v: %.2000s", err, out)
 	}
 
-	// within waits until the conditions are as wanted.
-	within := func(limit time.Duration, what string) {
+	// within waits until the conditions are as wanted. A list of all objects takes much of the
+	// processors, so it is only made when the object that is expected last has its condition.
+	within := func(limit time.Duration, what, last string) {
 		t.Helper()
 		const monitored = `{range .items[*]}{.metadata.name}={range .status.conditions[?(@.type=="Monitored")]}{.status} {.message}{end}{"\n"}{end}`
 		for began := time.Now(); ; <-time.After(3 * time.Second) {
+			one := k.get(t, `{range .status.conditions[?(@.type=="Monitored")]}{.status} {.message}{end}`, "etcdcluster", last, "--namespace=many")
+			if !strings.Contains(one, want[last]) && time.Since(began) < limit {
+				continue
+			}
+
 			missing := maps.Clone(want)
 			for line := range strings.Lines(k.get(t, monitored, "etcdclusters", "--namespace=many")) {
 				if name, condition, _ := strings.Cut(line, "="); strings.Contains(condition, want[name]) {
@@ -98,16 +104,16 @@ func (k *controlPlane) scales(t *testing.T) {
 	}
 
 	p := k.startReplica(t, "monitoring", objects(t, template(t, "", values...)))
-	within(2*time.Minute, "all good objects are monitored, and each bad one says why")
+	within(2*time.Minute, "all good objects are monitored, and each bad one says why", "c999")
 	p.has(t, time.Minute, "/metrics", `etcd_monitor_cluster_has_quorum{cluster="many/c999"} 1`, true)
 
 	k.kubectl(t, "patch", "etcdcluster", "c085", "--namespace=many", "--type=merge", fmt.Sprintf(`--patch={"spec": {"endpoints": [%q]}}`, c.Member(0).ClientURL()))
 	want["c085"] = want["c000"]
-	within(30*time.Second, "a changed object")
+	within(30*time.Second, "a changed object", "c085")
 
 	k.kubectl(t, "patch", "secret", "c500", "--namespace=many", `--patch={"stringData": {"ca.crt": "no certificate"}}`)
 	want["c500"] = "ca.crt: "
-	within(2*time.Minute, "a changed Secret")
+	within(2*time.Minute, "a changed Secret", "c500")
 
 	if usage, err := etcdtest.UsageOf(p.operator.PID()); err == nil {
 		t.Logf("the operator: %+v", usage)

@@ -104,6 +104,6 @@ func server(account string) (*rest.Config, error) {
 		Host: "https://" + net.JoinHostPort(host, port), BearerTokenFile: token,
 		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(account, "ca.crt")},
 		UserAgent:       "etcd-monitor-operator/" + version.Version,
-		QPS:             50, Burst: 100,
+		QPS:             100, Burst: 200, // The Secrets of 1,000 objects are read within ten seconds.
 	}, nil
 }

@@ -65,8 +65,13 @@ var directory = regexp.MustCompile(`\S*/version-\d+/`)
 
 func withoutVersion(message string) string { return directory.ReplaceAllString(message, "") }
 
-// explain says what is wrong in terms of the object: files are parts of its Secret.
+// otherCluster matches the name of a cluster in a message about another one.
+var otherCluster = regexp.MustCompile(`the cluster "[^"]*"`)
+
+// explain says what is wrong in terms of the object: files are parts of its Secret. Its readers
+// must not learn the names of other tenants.
 func (t *target) explain(key, message string) string {
+	message = otherCluster.ReplaceAllString(message, "another cluster")
 	if named := withoutVersion(message); named != message && t.secret != nil {
 		return fmt.Sprintf("the Secret %s: %s", t.secret.Name, strings.ReplaceAll(named, t.secret.path(t.label(), ""), ""))
 	}

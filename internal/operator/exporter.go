@@ -66,6 +66,10 @@ type answer struct {
 // errNotLoaded: the exporter does not know the cluster.
 var errNotLoaded = errors.New("etcd-monitor has not loaded it yet; if this persists, see its log")
 
+// errNotObserved: the exporter knows the cluster, whose first turn has not come. With hundreds of
+// new ones, that takes a while.
+var errNotObserved = errors.New("etcd-monitor has not observed it yet")
+
 // client asks the exporter.
 type client struct {
 	Exporter
@@ -127,11 +131,17 @@ func (c *client) configurationHash(ctx context.Context) (string, error) {
 	return version.Hash, err
 }
 
-// cluster returns what is known about a cluster; errNotLoaded if it is not monitored yet.
-func (c *client) cluster(ctx context.Context, name string) (*answer, error) {
-	var a answer
+// cluster returns what is known about a cluster; errNotLoaded if it is not monitored yet. The
+// answer has the rate of errors and the thresholds only withRates.
+func (c *client) cluster(ctx context.Context, name string, withRates bool) (*answer, error) {
 	// Two have members. Those of the second have all the fields, and replace the others.
-	for _, path := range []string{"thresholds", "metrics/current", "cluster/members", "cluster/status"} {
+	paths := []string{"thresholds", "metrics/current", "cluster/members", "cluster/status"}
+	if !withRates {
+		paths = paths[2:]
+	}
+
+	var a answer
+	for _, path := range paths {
 		if err := c.get(ctx, "/api/v1/"+path+"?cluster="+url.QueryEscape(name), &a); err != nil {
 			return nil, err
 		}
@@ -163,8 +173,11 @@ func (c *client) get(ctx context.Context, path string, to any) error {
 	if resp.StatusCode != http.StatusOK {
 		var problem struct{ Error, Code string }
 		_ = json.Unmarshal(text, &problem) // then only the status is known
-		if problem.Code == "unknown_cluster" || problem.Code == "not_ready" {
+		switch problem.Code {
+		case "unknown_cluster":
 			return errNotLoaded
+		case "not_ready":
+			return errNotObserved
 		}
 		return fmt.Errorf("%s: %s %s", path, resp.Status, problem.Error)
 	}

@@ -23,7 +23,7 @@ const (
 	reporters = 16
 	// reportsPerSecond limits how often the status of unchanged objects is determined. Each time,
 	// the exporter observes the cluster.
-	reportsPerSecond = 30
+	reportsPerSecond = 20
 	// maxSilent is how many times in a row the exporter may fail to respond before the status says
 	// so, and another instance takes over. It may be restarting.
 	maxSilent = 8
@@ -205,12 +205,15 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 	var a *answer
 	err := errNotLoaded
 	if loaded {
-		a, err = r.exporter.cluster(ctx, t.label())
+		a, err = r.exporter.cluster(ctx, t.label(), r.asksForRates(t))
 	}
 
-	// The exporter needs a moment for a new configuration, and for a restart.
+	// The exporter needs a moment for a restart and for a new configuration, and longer for the
+	// first observation. A status for that time would double the writes when they are most costly.
 	_, down := errors.AsType[*net.OpError](err)
-	if down || ctx.Err() != nil || errors.Is(err, errNotLoaded) && time.Since(t.publishedAt) < r.interval {
+	age := time.Since(t.publishedAt)
+	loading := errors.Is(err, errNotLoaded) && age < r.interval || errors.Is(err, errNotObserved) && age < 12*r.interval
+	if down || loading || ctx.Err() != nil {
 		return nil, nil, errEarly
 	}
 	return t, a, err

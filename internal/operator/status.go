@@ -42,7 +42,7 @@ func (t *target) status(a *answer, err error) v1alpha1.EtcdClusterStatus {
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.fault.Error())
 		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", t.fault.Error())
 		return s
-	case errors.Is(err, errNotLoaded):
+	case errors.Is(err, errNotLoaded), errors.Is(err, errNotObserved):
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "NotLoaded", err.Error())
 		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NotMonitored", err.Error())
 		return s

@@ -273,3 +273,11 @@ func TestReplace(t *testing.T) {
 		t.Errorf("%q, %v", to, err)
 	}
 }
+
+func TestWarningsNameNoOtherTenant(t *testing.T) {
+	first, second := named("private", nil, "same:1"), named("second", nil, "same:1")
+	ok(t, prepared(t, ownCluster).write([]byte(ownCluster), []*target{first, second}))
+	if got := strings.Join(second.remarks, " "); !strings.Contains(got, "also an endpoint of another cluster") || strings.Contains(got, "private") {
+		t.Error(got)
+	}
+}

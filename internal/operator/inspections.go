@@ -46,6 +46,12 @@ func question(i *unstructured.Unstructured) [2]string {
 	return [2]string{inspectedKey(i), kind}
 }
 
+// asksForRates reports whether the cluster has an inspection of its requests, or is about to get one.
+func (r *reporter) asksForRates(t *target) bool {
+	ofRequests := func(i *unstructured.Unstructured) bool { return question(i)[1] == v1alpha1.InspectRequest }
+	return features(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.about(t.label()), ofRequests)
+}
+
 // inspect deletes the inspections of a cluster that its annotation no longer turns on, and writes
 // the status of all others. t is nil if there is no such cluster, and a if it has no answer.
 func (r *reporter) inspect(ctx context.Context, key string, t *target, a *answer) error {
