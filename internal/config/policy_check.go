@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,8 +10,8 @@ import (
 // reporter records a problem or a warning.
 type reporter func(at Origin, path, format string, args ...any)
 
-// PolicyMistakes returns the errors in policies that are only warnings because remediation is off.
-// [File.Remediation] may lack these policies.
+// PolicyMistakes returns the errors in policies that are only warnings, because remediation is off
+// or because a release has accepted them. [File.Remediation] may lack these policies.
 func (f *File) PolicyMistakes() Problems { return slices.Clone(f.c.doc.mistakes) }
 
 // mistake reports an error in a policy. Earlier versions accepted any words in policies as long as
@@ -20,6 +21,10 @@ func (d *document) mistake(at Origin, path, format string, args ...any) {
 		d.fail(at, path, format, args...)
 		return
 	}
+	d.warnOfMistake(at, path, format, args...)
+}
+
+func (d *document) warnOfMistake(at Origin, path, format string, args ...any) {
 	d.warn(at, path, format, args...)
 	d.mistakes = append(d.mistakes, Problem(d.warnings[len(d.warnings)-1]))
 }
@@ -39,7 +44,9 @@ func (d *document) checkPolicies(clusters []Cluster) {
 		seen[get[string](d, path+".name")] = name.origin
 
 		p, key, err := d.policy(path)
-		if err != nil && !d.failed(path) {
+		if _, tolerated := errors.AsType[toleratedError](err); tolerated {
+			d.warnOfMistake(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
+		} else if err != nil && !d.failed(path) {
 			d.mistake(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		}
 		d.selected(path, clusters, d.mistake)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -63,7 +64,8 @@ func (f *File) Remediation() Remediation { return f.c.doc.remediation() }
 func (d *document) remediation() Remediation {
 	r := decode[Remediation](d, "remediation")
 	for _, path := range d.elements("remediation.policies") {
-		if p, _, err := d.policy(path); err == nil { // Otherwise remediation is off, and PolicyMistakes has it.
+		p, _, err := d.policy(path)
+		if _, tolerated := errors.AsType[toleratedError](err); err == nil || tolerated { // Otherwise remediation is off, and PolicyMistakes has it.
 			r.Policies = append(r.Policies, p)
 		}
 	}
@@ -113,7 +115,12 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	}
 	own, err := ParseWhen(text("when"))
 	if err != nil {
-		return p, "when", fmt.Errorf("%s %w", Quote(text("when")), err)
+		err = fmt.Errorf("%s %w", Quote(text("when")), err)
+		released, ok := releasedWhen(text("when"))
+		if !ok {
+			return p, "when", err
+		}
+		own, err = released, toleratedError{err}
 	}
 	if len(own.All) > 0 {
 		p.When.All = own.All
@@ -122,7 +129,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	p.PerDay = int(get[int64](d, path+".max_per_day"))
 	p.Hours, _ = ParseHours(text("hours")) // cannot fail: the key has been validated
 	p.Clusters, p.Labels = slices.Clone(get[[]string](d, path+".clusters")), maps.Clone(get[map[string]string](d, path+".labels"))
-	return p, "", nil
+	return p, "when", err
 }
 
 // Irreversible reports whether the action cannot be undone, and so needs a tested backup.

@@ -1,0 +1,35 @@
+package config
+
+import (
+	"strings"
+	"time"
+)
+
+// toleratedError is a mistake in a condition that release 0.1.0 has accepted. The policy applies as
+// it did then, with a warning, so that an upgrade does not keep etcd-monitor from starting.
+type toleratedError struct{ error }
+
+// releasedWhen parses a condition as release 0.1.0 did. That took any limit as a number of seconds,
+// and did not look for contradictions.
+func releasedWhen(s string) (w When, ok bool) {
+	compared, duration, lasts := strings.Cut(" "+s, " for ")
+	if lasts {
+		var err error
+		if w.For, err = ParseDuration(strings.TrimSpace(duration)); err != nil || lasting(time.Minute, 7*day)(w.For) != nil {
+			return When{}, false
+		}
+	}
+
+	for part := range strings.SplitSeq(compared, " and ") {
+		words := strings.Fields(part)
+		if len(words) != 3 || words[1] != ">" && words[1] != "<" || oneOf(Figures...)(words[0]) != nil {
+			return When{}, false
+		}
+		limit, err := parseSeconds(words[2])
+		if err != nil || positive(limit) != nil || words[0] != figureFsync && number(limit) >= 1 {
+			return When{}, false
+		}
+		w.All = append(w.All, Comparison{Figure: words[0], Below: words[1] == "<", Limit: number(limit)})
+	}
+	return w, true
+}
