@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -11,10 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// blame gives a fault to the targets that problems are about. If they are about none, the
-// configuration may allow no more clusters, and the last one gets it. It returns false if all have
-// one already. The configuration has own other clusters before the targets.
-func blame(problems config.Problems, own int, targets []*target) bool {
+// blame gives a fault to the targets that the problems of a configuration are about. It returns
+// false if all have one already. The configuration has own other clusters before the targets.
+func (v *volume) blame(problems config.Problems, base []byte, own int, targets []*target) bool {
 	written := configured(targets)
 	found := false
 	for _, p := range problems {
@@ -22,11 +22,38 @@ func blame(problems config.Problems, own int, targets []*target) bool {
 			t.fault, found = errors.Join(t.fault, errors.New(t.explain(key, p.Message))), true
 		}
 	}
-
-	if !found && len(written) > 0 {
-		written[len(written)-1].fault, found = errors.New(withoutVersion(problems.Error())), true
+	if found || len(written) == 0 || v.bisect(base, written) {
+		return len(written) > 0
 	}
-	return found
+
+	// No target is wrong by itself, so the configuration allows no more clusters.
+	written[len(written)-1].fault = errors.New(withoutVersion(problems.Error()))
+	return true
+}
+
+// bisect gives a fault to the targets that make a configuration invalid by themselves, and reports
+// whether there is one. Some problems name no key, such as a typographic quote in an endpoint.
+func (v *volume) bisect(base []byte, targets []*target) bool {
+	files, _, err := configuration(base, targets)
+	if err == nil {
+		_, err = v.check(files)
+	}
+	problems, invalid := errors.AsType[config.Problems](err)
+	if !invalid {
+		return false
+	}
+
+	if len(targets) == 1 {
+		t := targets[0]
+		for _, p := range problems {
+			t.fault = errors.Join(t.fault, errors.New(t.explain(cmp.Or(p.Key, "an endpoint or the username"), p.Message)))
+		}
+		return true
+	}
+
+	half := len(targets) / 2
+	first, second := v.bisect(base, targets[:half]), v.bisect(base, targets[half:])
+	return first || second
 }
 
 // remark gives the warnings of the configuration to the targets that they are about.

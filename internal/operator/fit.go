@@ -23,19 +23,45 @@ const (
 	maxEndpoints = 15_000
 )
 
+var errSecretTooLarge = errors.New("its Secret is too large: all Secrets together may have 28 MiB")
+
+// size returns the space that the files take in the volume; 0 for nil.
+func (s *secret) size() (size int) {
+	if s == nil {
+		return 0
+	}
+	for _, content := range s.files {
+		size += (len(content) + page - 1) / page * page
+	}
+	return size + len(s.Username)
+}
+
+// usualSecret is the size up to which a Secret is kept in memory without asking.
+const usualSecret = 8 * page
+
+// roomFor reports whether the memory has room for the Secret of a target. The caller holds mu.
+func (o *operator) roomFor(t *target) bool {
+	total := t.secret.size()
+	if total <= usualSecret {
+		return true
+	}
+
+	for label, other := range o.loaded {
+		if label != t.label() && other.secret.size() > usualSecret {
+			total += other.secret.size()
+		}
+	}
+	return total <= maxCredentials
+}
+
 // fit gives a fault to the targets for which there is no room, so that they cannot make the whole
 // configuration fail. The largest ones give way, and of too many the newest. The base has that
 // size, and own clusters.
 func fit(targets []*target, base, own int) {
-	evict(targets, maxCredentials, "its Secret is too large: all Secrets together may have 28 MiB", func(t *target) (size int) {
-		if t.secret == nil {
-			return 0
-		}
-		for _, content := range t.secret.files {
-			size += (len(content) + page - 1) / page * page
-		}
-		return size
-	})
+	// The number comes first, so that many new small objects cannot push out an established one.
+	evict(targets, config.MaxClusters-own, fmt.Sprintf("one etcd-monitor monitors at most %d clusters", config.MaxClusters), func(*target) int { return 1 })
+
+	evict(targets, maxCredentials, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
 
 	evict(targets, config.MaxFile-base, "its endpoints or its name are too long: the configuration with all clusters may have 1 MiB", func(t *target) int {
 		// Quotes and escapes can take several bytes for one.
@@ -47,7 +73,6 @@ func fit(targets []*target, base, own int) {
 	})
 
 	evict(targets, maxEndpoints, "it has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
-	evict(targets, config.MaxClusters-own, fmt.Sprintf("one etcd-monitor monitors at most %d clusters", config.MaxClusters), func(*target) int { return 1 })
 }
 
 // evict gives a fault to targets until the sizes of the others add up to at most the limit.

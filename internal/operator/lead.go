@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -19,14 +20,24 @@ type Lease struct {
 // renewal is how long the holder of the lease may fail to renew it.
 const renewal = 10 * time.Second
 
-// lead reports the status of all objects whenever we hold the lease, until ctx ends.
+// exporterGrace is how long an instance whose exporter does not respond leaves the lease to others.
+const exporterGrace = 2 * time.Minute
+
+// lead reports the status of all objects whenever we hold the lease, until ctx ends. Without its
+// exporter, an instance takes the lease only once and late: if no other one has it by then, the
+// objects must not go on saying that their clusters are healthy.
 func (o *operator) lead(ctx context.Context) {
-	for reported := ""; ctx.Err() == nil; {
-		pause(ctx, retry, nil)                      // also at first: the exporter is starting
-		_, err := o.exporter.configurationHash(ctx) // without it, another instance knows more
-		if err == nil {
-			err = o.term(ctx)
+	reported, silentSince, toldSilence := "", time.Now(), false
+	for ctx.Err() == nil {
+		pause(ctx, retry, nil) // also at first: the exporter is starting
+
+		_, err := o.exporter.configurationHash(ctx)
+		if err == nil || !toldSilence && time.Since(silentSince) > exporterGrace {
+			toldSilence = err != nil
+			err = errors.Join(err, o.term(ctx))
+			silentSince = time.Now()
 		}
+
 		text := fmt.Sprint(err)
 		if err != nil && text != reported && ctx.Err() == nil {
 			o.Logger.Warn("this instance cannot write the status of the objects", "err", err)

@@ -155,6 +155,9 @@ func (o *operator) readSecret(ctx context.Context, namespace, name string) (*sec
 func (o *operator) store(key string, t *target) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if t != nil && !o.roomFor(t) {
+		t.secret, t.fault = nil, errSecretTooLarge
+	}
 	last := o.loaded[key]
 	if reflect.DeepEqual(last, t) {
 		return

@@ -107,8 +107,9 @@ func (p *pod) run(options Options) {
 	o, err := newOperator(options, p.api, p.api)
 	ok(p.t, err)
 	o.interval, p.operator = 100*time.Millisecond, o
-	if code, _ := p.get("/-/ready"); code != http.StatusServiceUnavailable {
-		p.t.Errorf("before the first configuration: %d", code)
+	restarted := p.stop != nil
+	if code, _ := p.get("/-/ready"); (code == http.StatusOK) != restarted {
+		p.t.Errorf("before the first configuration of this process, restarted %t: %d", restarted, code)
 	}
 
 	ctx, end := context.WithCancel(p.t.Context())
@@ -276,6 +277,23 @@ func TestStatusIsAboutNow(t *testing.T) {
 	_, err = p.api.Resource(clusterResource).Namespace("team").Create(t.Context(), etcdCluster("new", "login"), metav1.CreateOptions{})
 	ok(t, err)
 	p.says(clusterResource, "new", "the operator cannot write the configuration")
+	ok(t, p.api.Resource(secretResource).Namespace("team").Delete(t.Context(), "login", metav1.DeleteOptions{}))
+	p.says(clusterResource, "billing", "the operator cannot write the configuration")
+}
+
+// Many objects that name a large Secret do not exhaust the memory.
+func TestLargeSecretsAreNotKept(t *testing.T) {
+	o := &operator{Options: Options{Logger: slog.New(slog.DiscardHandler)}, loaded: map[string]*target{}}
+	large := map[string][]byte{"ca.crt": make([]byte, 1<<20)}
+	for i := range 50 {
+		c := named(strconv.Itoa(i), large, "a:1")
+		o.store(c.label(), c)
+	}
+	o.store("team/small", named("small", map[string][]byte{"ca.crt": {1}}, "a:1"))
+
+	if kept := configured(slices.Collect(maps.Values(o.loaded))); len(kept) != 29 || o.loaded["team/49"].secret != nil {
+		t.Errorf("%d are kept", len(kept))
+	}
 }
 
 func TestExporterIsVerified(t *testing.T) {

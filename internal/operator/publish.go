@@ -92,6 +92,9 @@ func (o *operator) publish(base []byte) error {
 	if err := o.volume.write(base, targets); err != nil {
 		return err
 	}
+	if err := o.volume.markComplete(); err != nil {
+		return err
+	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"reflect"
 	"slices"
@@ -127,8 +128,11 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		return
 	}
 
+	existed := r.clusters.get(key) != nil
 	err := r.write(ctx, key)
 	switch {
+	case existed && r.clusters.get(key) == nil: // We may have overwritten what the other queue has said since.
+		from.Add(key)
 	case errors.Is(err, errEarly):
 		from.AddAfter(key, r.interval/10)
 	case apierrors.IsConflict(err): // Our copy of the object was outdated.
@@ -186,7 +190,7 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 
 	r.mu.Lock()
 	published, rejection := r.published[keyOf(object)], r.rejection
-	current := published != nil && published.UID == object.GetUID() && published.Generation == object.GetGeneration()
+	current := published.isOf(object) && (rejection == nil || published.hasSecretOf(r.loaded[keyOf(object)]))
 	loaded := current && r.versions.has(hash, published)
 	r.mu.Unlock()
 
@@ -217,6 +221,16 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 		return nil, nil, errEarly
 	}
 	return t, a, err
+}
+
+// isOf reports whether the target was made of this version of an object. Annotations can have its
+// address and its Secret, and do not raise the generation.
+func (t *target) isOf(object *unstructured.Unstructured) bool {
+	return t != nil && t.UID == object.GetUID() && t.Generation == object.GetGeneration() && maps.Equal(t.Annotations, object.GetAnnotations())
+}
+
+func (t *target) hasSecretOf(other *target) bool {
+	return other != nil && t.unread == other.unread && reflect.DeepEqual(t.secret, other.secret)
 }
 
 // save writes the status of an object if it has changed.

@@ -43,13 +43,10 @@ func (o *operator) handler() http.Handler {
 }
 
 // ready fails until the exporter's volume has the clusters, so that a new pod does not replace an
-// old one before. It never fails again: the exporter is needed most when the API server is down.
+// old one before. It never fails again in this pod, even if the operator restarts: the exporter is
+// needed most when the API server is down.
 func (o *operator) ready(w http.ResponseWriter, _ *http.Request) {
-	o.mu.Lock()
-	published := o.published != nil
-	o.mu.Unlock()
-
-	if !published {
+	if !o.volume.complete() {
 		http.Error(w, "The configuration with all EtcdClusters has not been written yet. If this lasts, see the log.", http.StatusServiceUnavailable)
 		return
 	}

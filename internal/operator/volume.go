@@ -70,7 +70,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 		}
 
 		problems, ok := errors.AsType[config.Problems](err)
-		if !ok || !blame(problems, own, targets) {
+		if !ok || !v.blame(problems, base, own, targets) {
 			return err
 		}
 	}
@@ -128,6 +128,19 @@ func (v *volume) publish(files map[string][]byte) error {
 	}
 	v.held = files
 	return v.removeAllBut(filepath.Base(dir))
+}
+
+// completeFile exists in the volume once a configuration had all objects.
+const completeFile = "complete"
+
+// markComplete notes that for later processes in this pod.
+func (v *volume) markComplete() error {
+	return os.WriteFile(filepath.Join(v.dir, completeFile), nil, 0o600)
+}
+
+func (v *volume) complete() bool {
+	_, err := os.Stat(filepath.Join(v.dir, completeFile))
+	return err == nil
 }
 
 // removeAllBut removes the other versions, also those that a killed process has left.

@@ -133,6 +133,9 @@ func TestFaults(t *testing.T) {
 		{named("x", map[string][]byte{"cert": cert}, "a:1"), errNoCredentials.Error()},
 		{named(strings.Repeat("x", 130), nil, "a:1"), `name: "team/xxxxxxx`},
 		{named("x", nil, slices.Repeat([]string{"a"}, 60_000)...), "it has too many endpoints"},
+		{named("x", nil, "“a:1”"), ""},
+		{named("x", nil, "a:1\u00a0"), ""},
+		{named("x", nil, "a:1"+strings.Repeat(",a:1", 60_000)), ""},
 		{unreadable, "unreadable"},
 	} {
 		v := prepared(t, ownCluster)
@@ -246,11 +249,15 @@ func TestNewestGivesWay(t *testing.T) {
 	for i := range config.MaxClusters {
 		targets = append(targets, named(fmt.Sprintf("%s%04d", strings.Repeat("c", 40), i), nil, "https://etcd.example:2379"))
 	}
+	for i := range 3000 {
+		targets = append(targets, named(strconv.Itoa(i), nil, "a:1"))
+		targets[len(targets)-1].CreationTimestamp.Time = time.Now()
+	}
 	targets[0].CreationTimestamp.Time = time.Now()
 
 	v := prepared(t, ownCluster)
 	ok(t, v.write([]byte(ownCluster), targets))
-	if n := len(v.clusters(t)); n != config.MaxClusters || targets[0].fault == nil {
+	if n := len(v.clusters(t)); n != config.MaxClusters || targets[0].fault == nil || targets[1].fault != nil {
 		t.Errorf("%d clusters; the newest: %v", n, targets[0].fault)
 	}
 }
