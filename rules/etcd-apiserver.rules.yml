@@ -259,7 +259,8 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       # Without its input, an alert is silent as if all were well. If no API server has been
-      # scraped for an hour, there is no name for the cluster.
+      # scraped for an hour, there is no name for the cluster. Without a quota too, this file was
+      # only loaded by a pattern such as *.rules.yml.
       - alert: EtcdAPIServerMetricsMissing
         expr: >-
           label_replace(etcd_apiserver:scraped unless on (cluster) etcd_apiserver:quota_bytes, "missing", "quota", "", "")
@@ -269,6 +270,7 @@ groups:
           or label_replace(
             last_over_time(etcd_apiserver:scraped[1h]) unless etcd_apiserver:scraped
             or label_replace(absent_over_time(etcd_apiserver:scraped[1h]), "cluster", "unknown", "", "")
+            and on () etcd_apiserver:configured_quota_bytes > 0
           , "missing", "requests", "", "")
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_metrics_missing, type: monitoring}

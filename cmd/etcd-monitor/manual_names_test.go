@@ -177,6 +177,8 @@ func TestManualSeries(t *testing.T) {
 		}
 	}
 
+	known["EtcdAPIServer"] = true // how the names of a file's alerts begin
+
 	for _, p := range readManual(t) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
 			for _, name := range seriesName.FindAllString(b.text, -1) {

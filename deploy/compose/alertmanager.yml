@@ -28,10 +28,10 @@ inhibit_rules:
   # The same alert with a higher severity mutes the lower ones.
   - source_matchers: ['severity = "critical"', 'alertname =~ "Etcd.+"']
     target_matchers: ['severity =~ "warning|info"']
-    equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject]
+    equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject, storage]
   - source_matchers: ['severity = "warning"', 'alertname =~ "Etcd.+"']
     target_matchers: ['severity = "info"']
-    equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject]
+    equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject, storage]
 
   # A partition that costs the cluster its quorum explains the lost quorum.
   - source_matchers: ['alertname = "EtcdNetworkPartition"', 'severity = "critical"']
@@ -68,6 +68,27 @@ inhibit_rules:
   - source_matchers: ['alertname =~ "EtcdAlarmActive|EtcdServerAlarmActive"', 'alarm = "CORRUPT"']
     target_matchers: ['alertname = "EtcdDataInconsistent"']
     equal: [cluster]
+
+  # The API server sees the same faults from outside. Alerts from etcd itself have more
+  # detail, but are not about the other databases that an API server may have.
+  - source_matchers: ['alertname =~ "EtcdDatabaseNearQuota|EtcdServerDatabaseNearQuota"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'storage =~ "etcd-0|"']
+    equal: [cluster, severity]
+  - source_matchers: ['alertname =~ "EtcdDatabaseFillingUp|EtcdServerDatabaseFillingUp"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"', 'storage =~ "etcd-0|"']
+    equal: [cluster]
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|AlarmActive)"']
+    target_matchers: ['alertname =~ "EtcdAPIServerWritesFailing|EtcdAPIServerRequestsSlow"']
+    equal: [cluster]
+  - source_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'severity = "critical"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"']
+    equal: [cluster, storage]
+  - source_matchers: ['alertname = "EtcdAPIServerWritesFailing"', 'severity = "critical"']
+    target_matchers: ['alertname = "EtcdAPIServerRequestsSlow"']
+    equal: [cluster]
+  - source_matchers: ['alertname = "EtcdAPIServerResourceLarge"']
+    target_matchers: ['alertname = "EtcdAPIServerResourceGrowing"']
+    equal: [cluster, resource]
 
   # A member does not respond while it is being defragmented.
   - source_matchers: ['alertname =~ "EtcdDefragRunning|EtcdServerDefragRunning"']

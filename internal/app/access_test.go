@@ -65,7 +65,7 @@ func TestDocumentedPassword(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, after, _ := strings.Cut(string(text), "```text\nbasic_auth_users:")
+	_, after, _ := strings.Cut(string(text), "```yaml\nbasic_auth_users:")
 	users, _, ok := strings.Cut(after, "```")
 	if !ok {
 		t.Fatal("docs/access.md has no basic_auth_users")

@@ -122,7 +122,16 @@ func (b *browser) logIn() {
 // click clicks on a button.
 func (b *browser) click(selector string) {
 	b.t.Helper()
-	b.do("click "+selector, chromedp.Click(chromedp.CSS(selector)))
+	click := chromedp.Click(chromedp.CSS(selector))
+
+	// An update of the page can replace the element between finding and clicking it.
+	err := chromedp.Do(b.ctx, click)
+	for attempt := 0; attempt < 10 && err != nil && strings.Contains(err.Error(), "Could not find node"); attempt++ {
+		err = chromedp.Do(b.ctx, click)
+	}
+	if err != nil {
+		b.t.Fatalf("click %s: %v", selector, err)
+	}
 }
 
 const runs = "[aria-labelledby=benchmarks]" // their part of the page

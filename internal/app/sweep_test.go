@@ -100,7 +100,8 @@ func sweepOnce(t *testing.T, row sweepRow, f sweepFault) {
 	l.stop()
 	for _, kind := range l.recorded() {
 		hasRow := slices.ContainsFunc(sweepRows(), func(r sweepRow) bool { return r.kind == kind })
-		if !hasRow && !strings.Contains(kind, " /benchmark-test/") { // for benchmarks, see sweptElsewhere
+		ofBenchmark := strings.Contains(kind, " /benchmark-test/") || kind == "KV/DeleteRange" // see sweptElsewhere
+		if !hasRow && !ofBenchmark {
 			t.Errorf("the request %q needs a row in sweepRows", kind)
 		}
 	}

@@ -89,9 +89,17 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdAPIServerMetricsMissing",alertstate="firing",cluster="bare",missing="objects",severity="warning",origin="apiserver",kind="apiserver_metrics_missing",type="monitoring"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdAPIServerMetricsMissing",alertstate="firing",cluster="bare",missing="latency",severity="warning",origin="apiserver",kind="apiserver_metrics_missing",type="monitoring"}'}
 
+  - name: loaded by a pattern, without a quota and without Kubernetes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd"}', values: '1x90'}
+    promql_expr_test:
+      - {eval_time: 80m, expr: 'ALERTS{alertname="EtcdAPIServerMetricsMissing"}', exp_samples: []}
+
   - name: the API server is no longer scraped
     interval: 1m
     input_series:
+      - {series: 'etcd_apiserver:configured_quota_bytes{set_by="test"}', values: '1000x90'}
       - {series: 'apiserver_request_total{cluster="prod",code="200",resource="namespaces",verb="LIST",instance="a:443",job="apiserver"}', values: '1x2 stale'}
     promql_expr_test:
       - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdAPIServerMetricsMissing",alertstate="firing"}', exp_samples: []}

@@ -9,7 +9,7 @@ func newDashboard(name, title, description string) *dashboard {
 	return &dashboard{
 		UID: "etcd-monitor-" + name, Title: title, Description: description, Tags: []string{"etcd", tag},
 		SchemaVersion: schemaVersion, Version: 1, GraphTooltip: 1, Refresh: "30s", Timezone: "browser",
-		Time: timeRange{"now-1h", "now"},
+		Time: timeRange{"now-1h", "now"}, Annotations: list[annotation]{List: []annotation{}},
 		Links: []link{
 			{Title: "etcd", Type: "dashboards", Icon: "external link", Tags: []string{tag}, IncludeVars: true, KeepTime: true},
 			{Title: "Runbooks", Type: "link", Icon: "doc", Tooltip: "What to do about each alert", URL: base, Tags: []string{}, TargetBlank: true},
