@@ -189,8 +189,8 @@ func TestLifeOfAnObject(t *testing.T) {
 	// The Secret is read in every interval, so that measures the time.
 	await(t, "no update", func() string {
 		p.api.ClearActions()
-		await(t, "5 reads", func() string { return strconv.Itoa(min(5, count(p.api.Actions(), "get"))) + " reads" })
-		return map[bool]string{true: "no update", false: "updates"}[count(p.api.Actions(), "update") == 0]
+		await(t, "5 reads", func() string { return strconv.Itoa(min(5, count[clienttesting.GetActionImpl](p.api.Actions()))) + " reads" })
+		return map[bool]string{true: "no update", false: "updates"}[count[clienttesting.UpdateActionImpl](p.api.Actions()) == 0]
 	})
 
 	p.state.Store("degraded")
@@ -207,9 +207,9 @@ func TestLifeOfAnObject(t *testing.T) {
 	p.says(inspectionResource, "billing-healthy", "There is no EtcdCluster billing")
 }
 
-func count(actions []clienttesting.Action, verb string) (n int) {
+func count[T clienttesting.Action](actions []clienttesting.Action) (n int) {
 	for _, a := range actions {
-		if a.GetVerb() == verb {
+		if _, is := a.(T); is {
 			n++
 		}
 	}
