@@ -225,7 +225,15 @@ func (k *controlPlane) operates(t *testing.T) {
 	// Open connections must not hide that new credentials are wrong.
 	login(k.etcd.CA())
 	status("Unknown ", health, "billing")
+	const quorum = `etcd_monitor_cluster_has_quorum{cluster="team/billing"} 1`
+	for _, p := range pods {
+		p.has(t, rotation, "/metrics", quorum, false)
+	}
 	login(c.CA())
+	for _, p := range pods { // Each must have found all members again before one is killed.
+		p.has(t, rotation, "/metrics", quorum, true)
+		p.sees(t, "team/billing", 3)
+	}
 	status("Running 3/3", health, "billing")
 
 	etcdtest.OK(t, c.Member(2).Kill())
