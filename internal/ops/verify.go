@@ -55,6 +55,9 @@ func (r *runner) disarmNew(ctx context.Context) error {
 func (r *runner) verify(ctx context.Context, released held, err error) error {
 	var worse worseError
 	patience := r.patience.Check
+	if err != nil && !errors.Is(err, context.Canceled) {
+		patience /= 3 // The failed step has waited already, and the failure must not be reported late.
+	}
 	if standing, ok := errors.AsType[standingError](err); ok {
 		worse.standing, released, patience = standing, nil, 0 // The member has been waited for.
 	}
