@@ -189,7 +189,9 @@ func TestLifeOfAnObject(t *testing.T) {
 	// The Secret is read in every interval, so that measures the time.
 	await(t, "no update", func() string {
 		p.api.ClearActions()
-		await(t, "5 reads", func() string { return strconv.Itoa(min(5, count[clienttesting.GetActionImpl](p.api.Actions()))) + " reads" })
+		await(t, "5 reads", func() string {
+			return strconv.Itoa(min(5, count[clienttesting.GetActionImpl](p.api.Actions()))) + " reads"
+		})
 		return map[bool]string{true: "no update", false: "updates"}[count[clienttesting.UpdateActionImpl](p.api.Actions()) == 0]
 	})
 
