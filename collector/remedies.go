@@ -1,7 +1,7 @@
 package collector
 
 var remedyProposed = gauge("etcd_monitor_remedy_proposed",
-	"Whether a remediation policy would act on the cluster now: 1 if nothing speaks against it, 0 if it is held back. Absent while the conditions of the policy do not hold.", "cluster", "policy")
+	"Whether a remediation policy would act on the cluster now: 1 if nothing holds it back, otherwise 0. Absent while the conditions of the policy do not hold.", "cluster", "policy")
 
 var remedyFailed = gauge("etcd_monitor_remedy_failed",
 	"Whether the last remedy of a policy has failed, whichever etcd-monitor carried it out: 1 for five minutes, and then until the problem is gone. Present for policies that may act or that propose a remedy.", "cluster", "policy")

@@ -7,7 +7,7 @@ import (
 
 var (
 	memberStalls = counter("etcd_monitor_member_stalls_total",
-		"Times that the member stood still for seconds. The label cause is disk, other (a paused process, the CPU or the network) or unknown. Absent if both probes and digest are off.", "cluster", "member", "cause")
+		"Stalls of the member: periods of seconds in which it did no work. The label cause is disk, other (a paused process, the CPU or the network) or unknown. Absent if both probes and digest are off.", "cluster", "member", "cause")
 	memberLastStall = gauge("etcd_monitor_member_last_stall_duration_seconds",
 		"Estimated length of the member's last stall. Absent until there was one.", "cluster", "member")
 )

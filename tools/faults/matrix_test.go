@@ -19,7 +19,7 @@ const matrixFile = root + "/docs/fault-matrix.md"
 
 const preface = `# Fault matrix
 
-Written by ` + "`make faults`" + ` from runs on real etcd clusters of this repository's version, with a real exporter, Prometheus and both rule files (the last one on %s, %d CPUs, %s). Each row shows the last successful test of a fault: all expected alerts fired, and no others.
+This page shows which alerts fire for each fault, and how soon. It is written by ` + "`make faults`" + ` from runs on real etcd clusters, of the version in go.mod, with a real exporter, Prometheus, the exporter's rules and the native rules (the last run was on %s, %d CPUs, %s). Each row shows the last successful test of a fault: all expected alerts fired, and there were no false alarms.
 
 Prometheus scrapes and evaluates every 5 seconds. So that alerts that need hours fire within minutes, every duration in a rule is divided by %d, but is never less than four scrapes. Members measure round trips to their peers as moving averages, every 30 seconds, so the ranges of those rules are divided by %d and their ` + "`for`" + ` by %d. Thresholds are not changed.
 
@@ -104,7 +104,7 @@ func rowOf(s *scenario, res result) string {
 const notRun = `
 ## Tested with promtool only
 
-Some alerts take too long even with shorter durations, or need conditions that cannot be created here. They are covered by promtool tests in ` + "`rules/tests/`" + ` only: slow disks on systems other than Linux, versions that differ for a day, pending downgrades, burn rates of six hours and more, diverging hashes, growth to the quota over hours, file descriptors, memory and CPU, tens of thousands of watchers and leases, benchmarks and Pushgateway.
+Some alerts take too long even with shorter durations, or need conditions that these tests cannot create. They are covered by promtool tests in ` + "`rules/tests/`" + ` only: slow disks on systems other than Linux, versions that differ for a day, pending downgrades, burn rates of six hours and more, diverging hashes, growth to the quota over hours, file descriptors, memory and CPU, tens of thousands of watchers and leases, benchmarks and Pushgateway.
 `
 
 func also(s *scenario, res result) []string {
