@@ -795,7 +795,9 @@ spec:
         # disarmed. So it stays above 0 until the member restarts, and then it is gone
         # even if the alarm is still active. To tell whether an alarm is over, this
         # records the number of puts at the time the count last rose, or at the last
-        # restart, which resets it.
+        # restart, which resets it. The first rise goes unseen if Prometheus stores its
+        # scrape between this rule and the next. Without the last operand, there would
+        # then be no record, and the alert would never end.
         - record: etcd_server:puts_at_alarm
           expr: >-
             (
@@ -808,6 +810,7 @@ spec:
               )
               or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
               or last_over_time(etcd_server:puts_at_alarm[1h])
+              or max by (cluster, job, instance) (etcd_mvcc_put_total)
             )
             and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
         - record: etcd_server:alarms
