@@ -162,10 +162,10 @@ func (s *site) fill() int64 {
 	return put.Header.Revision
 }
 
-// lose loses machines with their disks.
+// lose replaces the disks of machines with new ones, which have an empty ext4 file system.
 func (s *site) lose(machines ...int) {
 	for _, i := range machines {
-		s.run(i, "systemctl stop etcd; rm -r 'data of etcd'")
+		s.run(i, "systemctl stop etcd; rm -r 'data of etcd'; mkdir -m 700 'data of etcd' 'data of etcd/lost+found'")
 	}
 }
 
@@ -216,6 +216,45 @@ func TestRecoverFromSurvivor(t *testing.T) {
 	s.lose(1, 2)
 	printed := s.run(0, "etcd-monitor ctl --endpoints="+strings.Join(s.urls[:], ",")+" repair quorum --member-data-dir='data of etcd'")
 	s.kubeadm(printed)
+	s.recoverFromFirst(printed)
+	s.check(revision)
+}
+
+// The log of a member that has crashed does not record its last entry as committed, and etcd 3.4 drops
+// that entry if it is forced to form a new cluster. A member that is stopped in order has no such gap.
+func TestRecoverWithAndWithoutACrash(t *testing.T) {
+	t.Parallel()
+	for name, crashed := range map[string]bool{"crashed": true, "running": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, etcdtest.Binary(t, "3.4"))
+			revision := s.fill()
+			_, err := s.client(0).Defragment(t.Context(), s.urls[0]) // It saves the database.
+			etcdtest.OK(t, err)
+
+			repair := "etcd-monitor ctl --endpoints=" + s.urls[0] + " repair quorum --member-data-dir='data of etcd'"
+			if crashed {
+				s.crash(0)
+				repair += " --data-dir='data of etcd'"
+			}
+			s.crash(1, 2)
+
+			s.recoverFromFirst(s.run(0, repair))
+			s.check(revision)
+		})
+	}
+}
+
+// crash kills etcd on machines. The process of the unit is timeout, which leads a group of its own.
+func (s *site) crash(machines ...int) {
+	for _, i := range machines {
+		s.run(i, `touch stopped; kill -KILL -- "-$(<pid)" && rm pid`)
+	}
+}
+
+// recoverFromFirst carries out the steps of a recovery whose survivor is on the first machine.
+func (s *site) recoverFromFirst(printed string) {
+	s.t.Helper()
 	for _, step := range steps(printed) {
 		for _, command := range step.commands {
 			if name := regexp.MustCompile(` member add m(\d) `).FindStringSubmatch(command); name != nil {
@@ -228,7 +267,6 @@ func TestRecoverFromSurvivor(t *testing.T) {
 			}
 		}
 	}
-	s.check(revision)
 }
 
 // kubeadm checks the command that edits the manifest of a static pod.

@@ -40,6 +40,10 @@ type Log struct {
 	// Database is the path of the database if that can be read, and Applied its last raft entry.
 	Database string
 	Applied  uint64
+	// Version is that of the cluster, such as 3.5.0 for every release of 3.5; "" if it is unknown.
+	Version string
+	// Locked means that a running member has the database open, so that nothing is known about it.
+	Locked bool
 }
 
 // ReadDataDir reads the data directory of a stopped member, and checks what etcd needs to
@@ -79,6 +83,7 @@ func ReadDataDir(dir string) (Log, error) {
 func (w *wal) checkState(db string) error {
 	applied, version, err := readStoredState(db)
 	if errors.Is(err, errLocked) { // etcd has started from it
+		w.Locked = true
 		return nil
 	}
 	// A system call that fails here says nothing about the member.
@@ -100,7 +105,7 @@ func (w *wal) checkState(db string) error {
 	case err != nil:
 		damage = fmt.Sprintf("member/snap/db is damaged (%q)", err.Error())
 	default:
-		w.Database, w.Applied = db, applied
+		w.Database, w.Applied, w.Version = db, applied, version
 		if damage, err = w.gap(start); err != nil {
 			return err
 		}

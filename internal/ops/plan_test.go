@@ -174,14 +174,13 @@ func TestPlans(t *testing.T) {
 
 // TestRecovery: the most advanced survivor is the origin of the new cluster.
 func TestRecovery(t *testing.T) {
-	lost := func(f *Facts) { f.HasQuorum = cluster.Known(false) }
 	logs := map[string]Log{"/copy/of/m3": {Member: 3, Cluster: 9, Term: 3, Commit: 60_500}}
-	r := Recover(healthy(3, down(2), down(3), lost), logs, "", onMachines("my ctl"))
+	r := Recover(healthy(3, down(2), down(3), quorumLost), logs, "", onMachines("my ctl"))
 	if len(r.Refusals) > 0 || len(r.Survivors) != 2 || r.Survivors[0].Member != "m3" || !strings.Contains(r.Lost, "lose 500 more") {
 		t.Errorf("%+v", r)
 	}
 	foreign := map[string]Log{"/copy/of/m3": logs["/copy/of/m3"], "/copy/of/x": {Member: 7, Cluster: 8, Term: 3, Commit: 90_000}}
-	if r := Recover(healthy(3, down(1), down(2), down(3), lost), foreign, "", onMachines("ctl")); len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0], "/copy/of/x belongs to cluster") {
+	if r := Recover(healthy(3, down(1), down(2), down(3), quorumLost), foreign, "", onMachines("ctl")); len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0], "/copy/of/x belongs to cluster") {
 		t.Errorf("a data directory of another cluster: %+v", r)
 	}
 	nobody := Facts{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownNoAnswer}}
@@ -213,7 +212,7 @@ func TestRecovery(t *testing.T) {
 	if r := Recover(healthy(3, down(1), down(2), down(3), unknown(cluster.UnknownNoAnswer)), logs, "", onMachines("ctl")); len(r.Steps) == 0 || !strings.Contains(r.Steps[0].Text, "not certain") {
 		t.Errorf("members that do not answer: %+v", r)
 	}
-	hostile := healthy(3, down(1), down(2), down(3), lost)
+	hostile := healthy(3, down(1), down(2), down(3), quorumLost)
 	hostile.List[0].Name = "m1; reboot"
 	if text := fmt.Sprint(Recover(hostile, logs, "", onMachines("ctl")).Steps); !strings.Contains(text, "'m1; reboot'") {
 		t.Errorf("a name is not quoted: %s", text)
@@ -224,13 +223,13 @@ func TestRecovery(t *testing.T) {
 	if r := Recover(healthy(3), logs, "", onMachines("ctl")); len(r.Refusals) != 1 || len(r.Steps) > 0 {
 		t.Errorf("a cluster with a quorum: %+v", r)
 	}
-	if r := Recover(healthy(3, lost), logs, "", onMachines("ctl")); len(r.Refusals) != 1 {
+	if r := Recover(healthy(3, quorumLost), logs, "", onMachines("ctl")); len(r.Refusals) != 1 {
 		t.Errorf("a running member, and its data directory: %+v", r)
 	}
-	if r := Recover(healthy(2, lost, down(1), down(2)), nil, "", onMachines("ctl")); len(r.Refusals) != 1 {
+	if r := Recover(healthy(2, quorumLost, down(1), down(2)), nil, "", onMachines("ctl")); len(r.Refusals) != 1 {
 		t.Errorf("nothing is left: %+v", r)
 	}
-	if r := Recover(healthy(2, lost, down(1), down(2)), nil, "backup.db", onMachines("ctl")); len(r.Refusals) > 0 || !strings.Contains(r.Lost, "backup.db") {
+	if r := Recover(healthy(2, quorumLost, down(1), down(2)), nil, "backup.db", onMachines("ctl")); len(r.Refusals) > 0 || !strings.Contains(r.Lost, "backup.db") {
 		t.Errorf("only a snapshot is left: %+v", r)
 	}
 }

@@ -23,6 +23,9 @@ type Survivor struct {
 	Committed uint64 `json:"committed_index"`
 
 	id cluster.ID
+	// forceable means that --force-new-cluster is safe. It is for a member that answers: that has had a
+	// quorum since its start, and syncs its log when it is stopped.
+	forceable bool
 }
 
 // Recovery describes how to recover a cluster that has lost its quorum
@@ -217,7 +220,7 @@ func (r *Recovery) survivors(f *Facts, logs map[string]Log) []Survivor {
 			continue
 		}
 		if committed, known := st.RaftIndex.Get(); known {
-			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: committed, id: m.ID})
+			list = append(list, Survivor{Member: m.Label, ID: m.ID.String(), Where: "running", Term: st.Term, Committed: committed, id: m.ID, forceable: true})
 		}
 	}
 
@@ -229,7 +232,7 @@ func (r *Recovery) survivors(f *Facts, logs map[string]Log) []Survivor {
 		if l.Damage != "" || slices.ContainsFunc(list[:running], answers) {
 			continue
 		}
-		list = append(list, Survivor{ID: l.Member.String(), Where: dir, Term: l.Term, Committed: l.Commit, id: l.Member})
+		list = append(list, Survivor{ID: l.Member.String(), Where: dir, Term: l.Term, Committed: max(l.Commit, l.Applied), id: l.Member, forceable: l.forceable()})
 	}
 
 	slices.SortFunc(list, func(a, b Survivor) int {
@@ -269,7 +272,6 @@ func (r *Recovery) fromSurvivor(f *Facts, on Machines) {
 
 	name := best.Member
 	ctl := on.Ctl(r.endpoints(f))
-	dir, kept := config.ShellQuote(on.DataDir), config.ShellQuote(on.DataDir+".before-recovery")
 
 	if len(r.members) == 1 {
 		r.Lost = "Nothing that was committed: " + name + " is the only member. If it starts as usual, you need none of these steps."
@@ -282,27 +284,18 @@ func (r *Recovery) fromSurvivor(f *Facts, on Machines) {
 			on.DataDir, "etcd"))
 	}
 
-	r.Steps = append(r.Steps,
-		ManualStep{
-			Text: "On " + name + ", copy the data directory: it is the only copy left. Then start etcd once with --force-new-cluster. The member forms a cluster of its own, with all its data. " +
-				"If etcd reads its flags from a file (--config-file), it ignores the variable: add the line force-new-cluster: true to the file instead, and remove it after the start.",
-			Commands: []string{
-				stopEtcd, "cp -a " + dir + " " + kept,
-				"systemctl set-environment ETCD_FORCE_NEW_CLUSTER=true", "systemctl start etcd", "systemctl unset-environment ETCD_FORCE_NEW_CLUSTER",
-			},
-			Kubeadm: append(stopPods("etcd"), "cp -a "+dir+" "+kept, `sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' `+parked+"/etcd.yaml > "+manifests+"/etcd.yaml"),
-		},
-		ManualStep{
-			Text:     "Check that the data are there. The cluster works again, with one member.",
-			Commands: []string{ctl + ` get "" --prefix --keys-only --limit=20`},
-			Kubeadm:  append([]string{ctl + ` get "" --prefix --keys-only --limit=20`}, startPods("etcd")...),
-		},
-	)
+	listed, member := cluster.Listed(r.members, best.id), best.ID
+	if best.forceable {
+		r.Steps = append(r.Steps, forceNewCluster(name, on.DataDir, ctl)...)
+	} else {
+		r.Steps = append(r.Steps, restoreNewCluster(best, listed, on.DataDir, ctl)...)
+		member = config.ShellQuote(cmp.Or(listed.Name, "NAME")) // A restore changes the ID.
+	}
 
-	if l := cluster.Listed(r.members, best.id); l.ID != 0 {
+	if listed.ID != 0 {
 		r.Steps = append(r.Steps, ManualStep{
 			Text:     "If " + name + " has a new peer address, replace the old one in this command. Otherwise, skip this step.",
-			Commands: []string{fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, best.ID, config.ShellQuote(strings.Join(l.PeerURLs, ",")))},
+			Commands: []string{fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, member, config.ShellQuote(strings.Join(listed.PeerURLs, ",")))},
 		})
 	}
 

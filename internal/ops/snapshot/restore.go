@@ -59,14 +59,17 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 	}
 	steps = append(steps, ops.Stop(stop, r.DataDir, pods...))
 
+	// etcdutl refuses a directory that has anything in it, which the mount point of a disk with ext4
+	// always has. fsck creates lost+found again when it needs it.
+	dir, found := config.ShellQuote(r.DataDir), config.ShellQuote(r.DataDir+"/lost+found")
+	empty := fmt.Sprintf("[ ! -d %s ] || rmdir %s", found, found)
 	for i, m := range r.Members {
 		text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there.",
 			m.Name, strings.Join(m.PeerURLs, " "), r.File)
 		if i == 0 {
 			text += " etcdutl is in the release archives of etcd, version 3.5.10 or later."
 		}
-		dir := config.ShellQuote(r.DataDir)
-		steps = append(steps, ops.ManualStep{Text: text, Commands: []string{commands[i], "chown -R --reference=" + dir + " " + dir}})
+		steps = append(steps, ops.ManualStep{Text: text, Commands: []string{empty, commands[i], "chown -R --reference=" + dir + " " + dir}})
 	}
 	return append(steps, ops.Start(start, pods...)), nil
 }

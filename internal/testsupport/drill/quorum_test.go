@@ -82,6 +82,19 @@ var quorumDrills = []Drill{{
 	Options: etcdtest.Options{Auth: secured.Auth},
 	Run:     recoverFromDataDir,
 }, {
+	Name:    "the disks of two members are lost, and the third has crashed",
+	Follows: []string{fromDataDir},
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("etcdctl put last value", "etcdctl del last", "etcdctl defrag") // which saves the database
+		m1.Crash()
+		s.Machine(2).Lose()
+		s.Machine(3).Lose()
+
+		carryOut(s, m1.Follow(fromDataDir))
+		s.Recovered(3)
+	},
+}, {
 	Name:    "the only member has got a second one that never starts",
 	Follows: []string{fromSurvivor},
 	Options: etcdtest.Options{Members: 1},
@@ -138,6 +151,7 @@ var quorumDrills = []Drill{{
 	Run: func(s *Site) {
 		s.Machine(1).Run("etcd-monitor ctl snapshot save snapshot.db", "etcdctl del --prefix "+Prefix)
 		s.Machine(2).Lose()
+		s.Machine(2).Run("mkdir -p /var/lib/etcd/lost+found") // as on a new disk
 
 		// Only the first line of the command differs from member to member.
 		blocks := s.Blocks(withEtcdutl)
