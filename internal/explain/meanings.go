@@ -9,6 +9,9 @@ type meaning struct {
 	text     string
 	next     string // empty if diagnose is the next step
 	runbook  string
+
+	// withoutLog means that beside a log of etcd, the line is about another program or another time.
+	withoutLog bool
 }
 
 // meanings are tried in this order, without regard to case, because clients reword etcd's errors. So the reason of an error comes before the timeout that it causes.
@@ -51,7 +54,8 @@ var meanings = []meaning{
 	{phrases: []string{"not a member of the etcd cluster"}, text: "k3s or RKE2 does not find this server with its name and peer URL in etcd's member list: its address or name has changed, or it was removed.", next: "Compare the list after \"Found\" with what follows \"expect\". If only the address differs, give the server the listed one again; with IPv4 and IPv6, check the order in node-ip.", runbook: "platforms#k3s-and-rke2"},
 	{phrases: []string{"Error: unhealthy cluster"}, text: "etcdctl endpoint health prints this if any of its endpoints fails. The cluster may well have a quorum."},
 	{phrases: []string{"failed to receive watch request", "failed to receive lease keepalive request"}, harmless: true, text: "A client ended a stream, or its connection was closed. etcd counts that as Unavailable, which trips some alerts of its mixin.", next: "Nothing, unless that client reports errors."},
-	{phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`, "curl: not found"}, text: "A health check calls curl, which the image does not have. etcd's own images have neither curl nor a shell, so the check fails while etcd is well.", next: "Use etcdctl endpoint health as the check, and see whether it passes.", runbook: "tasks#health-checks"},
+	{phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}, text: "A health check calls curl, which the image does not have. etcd's own images have neither curl nor a shell, so the check fails whether or not etcd is well.", next: "Use etcdctl endpoint health as the check, and see whether it passes.", runbook: "tasks#health-checks"},
+	{phrases: []string{"curl: not found"}, withoutLog: true, text: "A script calls curl, which is not installed. If that is a health check, it fails whether or not etcd is well.", next: "Use etcdctl endpoint health as the check, and see whether it passes.", runbook: "tasks#health-checks"},
 	{phrases: []string{"Slow etcd operation"}, text: "A request of the client took long. That does not say why."},
 	{phrases: []string{"leaderelection lost", "leader election lost", "failed to renew lease"}, text: "A controller of Kubernetes could not renew its lease through the API server in time, and exits. That is its own election, not etcd's, but a slow etcd is the usual reason.", runbook: "EtcdWALFsyncSlow"},
 	{phrases: []string{"certificate has expired", "expired certificate"}, general: true, text: "A certificate has expired, or a clock is wrong.", next: "Check the dates of the certificates on both sides.", runbook: "EtcdCertificateExpiring"},
@@ -73,7 +77,7 @@ var meanings = []meaning{
 	{phrases: []string{"Running http and grpc server on single port"}, harmless: true, text: "HTTP and gRPC share a port, as by default.", next: "Under heavy load, consider --listen-client-http-urls."},
 	{phrases: []string{"no data-dir provided", "'data-dir' was empty"}, harmless: true, text: "The data directory is the default one, below the working directory.", next: "Set --data-dir if the data must last."},
 	{phrases: []string{"environment variables will be ignored"}, harmless: true, text: "etcd reads a configuration file, and so ignores all other flags and variables.", next: "If a setting has no effect, put it into the file."},
-	{phrases: []string{"Kine available", "Configuring sqlite3"}, text: "This server keeps its data in SQLite or another SQL database, through kine. There is no etcd, so it has no metrics, and alerts about it are false.", next: "Turn off the job that scrapes etcd, or move the server to etcd.", runbook: "platforms#k3s-and-rke2"},
+	{phrases: []string{"Kine available", "Configuring sqlite3"}, withoutLog: true, text: "This server keeps its data in SQLite or another SQL database, through kine. There is no etcd, so it has no metrics, and alerts about it are false.", next: "Turn off the job that scrapes etcd, or move the server to etcd.", runbook: "platforms#k3s-and-rke2"},
 	{phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}, general: true, text: "A certificate or key is not at that path.", next: "Look up the files of your platform. In a container, check that their directory is mounted.", runbook: "platforms"},
 	{phrases: []string{"use default name"}, harmless: true, text: "The member has no name of its own.", next: "In a cluster, set --name."},
 	{phrases: []string{"recommended permission is"}, harmless: true, text: "Other users can enter the data directory.", next: "Set its mode to 700."},

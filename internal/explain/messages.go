@@ -144,12 +144,17 @@ func (m *meaning) sentences() string {
 }
 
 func (a *Analysis) reportClientErrors() (all []Finding) {
+	hasLog := slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Lines.Etcd > 0 })
 	for _, r := range mostFirst(a.clientErrors) {
+		if hasLog && r.meaning.withoutLog {
+			continue
+		}
+
 		f := Finding{Kind: "client_error", Text: r.meaning.sentences(), Next: Step{Text: r.meaning.next, Commands: []string{}}, Figures: r.figures()}
 		f.harmless = r.meaning.harmless
 		if f.Next.Text == "" {
 			f.Next = Step{Text: "Ask the members, from the client's host and with its certificates:", Commands: []string{diagnose}}
-			if !slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Lines.Etcd > 0 }) {
+			if !hasLog {
 				f.Next.Text = "Give explain the log of etcd itself, or ask the members, from the client's host and with its certificates:"
 			}
 		}

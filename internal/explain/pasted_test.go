@@ -118,10 +118,44 @@ func TestQuotesHaveNoSecrets(t *testing.T) {
 		`etcd login failed: {"name":"root","password":"hunter2"}`, `etcd login failed: body="{\"password\":\"hunter2\"}"`, "etcd failed, password: hunter2",
 		"failed: etcdctl --user root:hunter2 get a", "failed: etcdctl --user=root:hunter2 get a", "ERROR: Invalid auth token: hunter2.12",
 		"etcd failed: {'password': 'hunter2'}", "etcd failed at https://root:hunter2@m1:2379", "2026-03-04 10:00:00.000000 W | auth: invalid auth token: hunter2.12",
+		"etcd backup failed: AWS_SECRET_ACCESS_KEY=hunter2", "etcd request failed: Authorization: hunter2.12", "etcd request failed: Authorization: Bearer hunter2",
+		"failed: ETCDCTL_USER=root:hunter2 etcdctl get a", "failed: ETCDCTL_PASSWORD=a,hunter2 etcdctl get a", `etcd failed: {'password': 'a hunter2'}`,
 	} {
 		var out strings.Builder
 		if err := Write(&out, "text", explain(t, text)); err != nil || strings.Contains(out.String(), "hunter2") {
 			t.Errorf("%s: %v\n%s", text, err, &out)
+		}
+	}
+}
+
+// Each program that reports a failed command writes its arguments in its own way.
+func TestQuotedCommandsHaveNoSecrets(t *testing.T) {
+	forms := []string{`%s %s`, `%s=%s`, `%s '%s'`, `%s="%s"`, `%s \"%s\"`, `['%s', '%s']`, `["%s","%s"]`, `[\"%s\", \"%s\"]`}
+	for flag, user := range map[string]string{"--password": "", "--token": "", "--etcd-s3-secret-key": "", "--user": "root:", "-u": "root:"} {
+		for _, form := range forms {
+			for _, secret := range []string{"hunter2", "a,hunter2", "a:b&hunter2", "a hunter2"} {
+				if strings.Contains(secret, " ") && !strings.ContainsAny(form, `'"`) {
+					continue
+				}
+
+				text := "a command for etcd failed: " + fmt.Sprintf(form, flag, user+secret) + " returned 1"
+				if got := quoteLine([]byte(text)); strings.Contains(got, "hunter2") || !strings.HasSuffix(got, " returned 1") {
+					t.Errorf("%s is quoted as: %s", text, got)
+				}
+			}
+		}
+	}
+}
+
+// The journal of a host has lines of other programs, and of earlier times.
+func TestAStrayLineDoesNotJudgeEtcd(t *testing.T) {
+	for _, stray := range []string{
+		`time="2026-03-04T08:00:00Z" level=info msg="Kine available at unix://kine.sock"`,
+		"Mar  4 08:00:00 n1 cloud-init[1]: /bin/sh: 1: curl: not found",
+	} {
+		log := line(0, "info", "ready to serve client requests", "")
+		if got, want := explain(t, stray+"\n"+log).Summary, explain(t, log).Summary; got != want {
+			t.Errorf("%s changes the summary to: %s", stray, got)
 		}
 	}
 }

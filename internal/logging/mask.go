@@ -70,15 +70,39 @@ func Masked(text string) string {
 	return text
 }
 
-// otherSecrets matches how other programs write a secret: after its name and a colon, or after the user
-// in a flag. In our own messages, what follows such a colon is no secret.
-var otherSecrets = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)((?:password|passwd|passphrase|secret|token)\\?['"]?: ?\\?['"]?|--user[= ]['"]?[^\s:]+:|--password )[^\s'",\\]+`)
+// otherSecrets matches how other programs write a secret. The first group of each pattern is what
+// stands before it. In our own messages, what follows a name and a colon is no secret.
+var otherSecrets = sync.OnceValue(func() []*regexp.Regexp {
+	const (
+		name = `(?:password|passwd|passphrase|token|secret(?:[-_]?access)?(?:[-_]?key)?)`
+		// A flag and its value may be two items of a list, as Python and Ansible print a command.
+		gap  = `(?:=| +|\\?['"], *)`
+		user = `(?:(?:--user|\B-u)` + gap + `|ETCDCTL_USER=)`
+		// Without quotes, only a space is sure to end a password.
+		value = `(?:\\?"[^"]*"|'[^']*'|\S+)`
+	)
+
+	var all []*regexp.Regexp
+	for _, pattern := range []string{
+		`(` + name + `(?:\\?['"]?: ?|=))` + value,
+		`(--[\w-]*` + name + gap + `)` + value,
+		`(authorization\\?['"]?: ?(?:bearer |basic )?)` + value,
+		`(` + user + `\\?"[^\s:"]+:)[^"]+`,
+		`(` + user + `'[^\s:']+:)[^']+`,
+		`(` + user + `[^\s:'"]+:)` + value,
+	} {
+		all = append(all, regexp.MustCompile(`(?i)`+pattern))
+	}
+	return all
 })
 
 // MaskedQuote is Masked for a line that another program has written.
 func MaskedQuote(text string) string {
-	return otherSecrets().ReplaceAllString(maskedFields(Masked(text)), "${1}"+mask)
+	text = maskedFields(Masked(text))
+	for _, secret := range otherSecrets() {
+		text = secret.ReplaceAllString(text, "${1}"+mask)
+	}
+	return text
 }
 
 // jsonSecret matches a JSON field whose name ends with one of secretKeys. Few processes
