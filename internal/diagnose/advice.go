@@ -46,6 +46,8 @@ func learners(in Input) []Step {
 		text := fmt.Sprintf("Member %s is a learner. It does not vote, its clients cannot write, and by default etcd accepts no further learner until it is promoted or removed.", m.Label)
 		promote := []string{in.ctl("member promote " + config.ShellQuote(m.ID.String()))}
 		switch lag, known := m.Lag.Get(); {
+		case dataInDoubt(in):
+			steps = append(steps, Step{text + " Do not promote it while the data of the members is in doubt: it may have copied wrong data.", nil})
 		case !known:
 			steps = append(steps, Step{text + " It is not known how far it is behind. This promotes it if it has caught up:", promote})
 		case lag > caughtUp:
@@ -55,6 +57,13 @@ func learners(in Input) []Step {
 		}
 	}
 	return steps
+}
+
+// dataInDoubt reports whether etcd or we have found that the members' data differs.
+func dataInDoubt(in Input) bool {
+	v := &in.View.Verdict
+	alarmed := v.CorruptSomewhere() || slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms[cluster.Corrupt] })
+	return alarmed || hasReason(in, "member_data_differs") || hasReason(in, "data_inconsistent")
 }
 
 // strayEndpoints names those that the health does not.
@@ -98,19 +107,27 @@ func localAddresses(in Input) []Step {
 // publishes new client URLs by itself, but keeps its peer URL. It goes on working over the connections
 // that it opens, until it needs a snapshot, for which the leader must connect to it.
 func oddPeerURLs(in Input) []Step {
-	list := in.View.Verdict.List
-	odd := slices.DeleteFunc(slices.Clone(list), func(m cluster.ListedMember) bool {
-		return len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0 || slices.ContainsFunc(m.ClientURLs, func(client string) bool {
-			return isLocal(client) || slices.ContainsFunc(m.PeerURLs, func(peer string) bool { return hostOf(peer) == hostOf(client) })
-		})
+	// A member that has not started, or that advertises its own host, is no evidence either way.
+	list := slices.DeleteFunc(slices.Clone(in.View.Verdict.List), func(m cluster.ListedMember) bool {
+		return len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0
 	})
-	if len(odd) != 1 || len(list) < 2 {
+	odd := slices.DeleteFunc(slices.Clone(list), func(m cluster.ListedMember) bool {
+		return hasOneHost(m) || slices.ContainsFunc(m.ClientURLs, isLocal)
+	})
+	if len(odd) != 1 || !slices.ContainsFunc(list, hasOneHost) {
 		return nil
 	}
 
 	return []Step{{fmt.Sprintf("The member with the peer URL %s serves clients at %s, and is the only one whose two addresses differ. If it has moved, the others cannot "+
 		"connect to it, and it will not catch up once it falls behind. See %stasks.md#a-member-has-a-new-address",
 		cluster.SafeEndpoint(odd[0].PeerURLs[0]), cluster.SafeEndpoint(odd[0].ClientURLs[0]), docs.URL), nil}}
+}
+
+// hasOneHost reports whether a member serves its clients and its peers at the same host.
+func hasOneHost(m cluster.ListedMember) bool {
+	return slices.ContainsFunc(m.ClientURLs, func(client string) bool {
+		return slices.ContainsFunc(m.PeerURLs, func(peer string) bool { return hostOf(peer) == hostOf(client) })
+	})
 }
 
 func hostOf(address string) string {
@@ -211,7 +228,8 @@ func neverCompacted(in Input) []Step {
 		return nil
 	}
 	return []Step{{fmt.Sprintf("None of the %d revisions has been compacted, and without compaction the database grows with every write until it is full. "+
-		"Unless an application needs the whole history or compacts it, start every member with --auto-compaction-retention=1h. The first compaction comes an hour later.", revision), nil}}
+		"If the members have a retention whose first period has not passed yet, that is expected. "+
+		"Otherwise, unless an application needs the whole history or compacts it, start every member with --auto-compaction-retention=1h. The first compaction comes an hour later.", revision), nil}}
 }
 
 func hasReason(in Input, code string) bool {

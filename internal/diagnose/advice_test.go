@@ -62,6 +62,14 @@ func TestAdvice(t *testing.T) {
 		{"a learner that has caught up", learner(cluster.Known[uint64](3)), "ctl member promote 3"},
 		{"a learner that is behind", learner(cluster.Known[uint64](50000)), "50000 entries behind"},
 		{"a learner with an unknown lag", learner(cluster.Opt[uint64]{}), "not known how far"},
+		{"a learner beside members that differ", func(v *fleet.View, r *Report) {
+			learner(cluster.Known[uint64](3))(v, r)
+			v.Health.Reasons = []cluster.HealthReason{{Code: "member_data_differs"}}
+		}, "Do not promote it"},
+		{"a learner beside a corrupt member", func(v *fleet.View, r *Report) {
+			learner(cluster.Known[uint64](3))(v, r)
+			v.Verdict.Members[0].Alarms = map[string]bool{cluster.Corrupt: true}
+		}, "Do not promote it"},
 		{"four voters", func(v *fleet.View, _ *Report) { *v = working(4, "3.7.3") }, "no more failures than one of 3"},
 		{"an endpoint of no member", func(v *fleet.View, _ *Report) {
 			v.Verdict.Failed = []cluster.EndpointFailure{{Endpoint: "http://old:2379", Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}
@@ -72,6 +80,10 @@ func TestAdvice(t *testing.T) {
 		{"a peer URL at an old address", peersAt("10.0.0.1", "10.0.0.2", "10.0.0.13"), "peer URL https://10.0.0.13:2380"},
 		{"peers at the addresses for clients", peersAt("10.0.0.1", "10.0.0.2", "10.0.0.3"), ""},
 		{"a network for peers", peersAt("10.9.0.1", "10.9.0.2", "10.9.0.3"), ""},
+		{"a network for peers, and a member that has not started", func(v *fleet.View, r *Report) {
+			peersAt("10.9.0.1", "10.9.0.2")(v, r)
+			v.Verdict.List[1].ClientURLs = nil
+		}, ""},
 		{"a disk that was slow", fsync(Slow{Seconds: 0.232, SinceStart: true}), "232.0 ms"},
 		{"a disk that was fast", fsync(Slow{Seconds: 0.004, SinceStart: true}), ""},
 		{"a disk that the health judges", fsync(Slow{Seconds: 0.232}), ""},

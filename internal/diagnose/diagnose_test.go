@@ -150,6 +150,16 @@ func TestUnreachable(t *testing.T) {
 	}
 }
 
+// Nobody is told to grant the role root for a comparison that failed for another reason.
+func TestAccessToHashes(t *testing.T) {
+	for reason, want := range map[cluster.Reason]int{cluster.ReasonDenied: 1, cluster.ReasonAuth: 1, cluster.ReasonTimeout: 0, cluster.ReasonOther: 0} {
+		view := fleet.View{Hash: &fleet.HashReport{}, BlindSpots: []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: reason}}}
+		if steps := access(Input{View: view, Compared: true, HashFailure: "it failed"}); len(steps) != want {
+			t.Errorf("%s: %+v", reason, steps)
+		}
+	}
+}
+
 // If a permission is missing, the report has the command to grant it.
 func TestAccess(t *testing.T) {
 	v := running("3.5.29")

@@ -297,9 +297,12 @@ func access(in Input) []Step {
 		})
 	}
 
-	if in.Compared && in.HashFailure != "" && in.View.Hash != nil && !in.View.Hash.Mismatch.OK {
+	hashRejected := slices.ContainsFunc(in.View.BlindSpots, func(b cluster.BlindSpot) bool {
+		return b.Subject == cluster.SubjectHash && (b.Reason == cluster.ReasonDenied || b.Reason == cluster.ReasonAuth)
+	})
+	if hashRejected {
 		steps = append(steps, Step{
-			"The data could not be compared. If authentication is enabled, this needs the role root in every release:",
+			"The data could not be compared. That needs the role root in every release:",
 			[]string{"ETCDCTL_USER=root etcdctl user grant-role " + user + " root"},
 		})
 	}
