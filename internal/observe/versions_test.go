@@ -16,7 +16,7 @@ const smallQuota = 16 << 20 // bytes; quickly full
 // release is an etcd release that is still in use, with its peculiarities.
 type release struct {
 	name     string
-	binaries []string // one for each of the three members; "" is the linked version
+	versions []string // one for each of the three members; "" is the linked version
 	// quotaInStatus: Status includes the quota; otherwise only the member's
 	// own metrics do.
 	quotaInStatus bool
@@ -24,29 +24,36 @@ type release struct {
 	openStatus bool
 }
 
-// releases returns the supported releases, oldest first, and a cluster in the
-// middle of an upgrade.
-func releases(t *testing.T) []release {
+// releases are the supported ones, oldest first, and a cluster in the middle of an upgrade.
+var releases = []release{
+	{name: "3.4", versions: []string{"3.4", "3.4", "3.4"}, openStatus: true},
+	{name: "3.5", versions: []string{"3.5", "3.5", "3.5"}},
+	{name: "3.6", versions: []string{"3.6", "3.6", "3.6"}, quotaInStatus: true},
+	{name: "3.6 and 3.7", versions: []string{"3.6", "", "3.6"}, quotaInStatus: true},
+	{name: "3.7", versions: []string{"", "", ""}, quotaInStatus: true},
+}
+
+// binaries returns the program of each member. It skips the test if one is missing, so call it in the
+// subtest of the release: otherwise a machine without 3.4 would test no release at all.
+func (r release) binaries(t *testing.T) []string {
 	t.Helper()
-	all := func(binary string) []string { return []string{binary, binary, binary} }
-	v36 := etcdtest.Binary(t, "3.6")
-	return []release{
-		{name: "3.4", binaries: all(etcdtest.Binary(t, "3.4")), openStatus: true},
-		{name: "3.5", binaries: all(etcdtest.Binary(t, "3.5"))},
-		{name: "3.6", binaries: all(v36), quotaInStatus: true},
-		{name: "3.6 and 3.7", binaries: []string{v36, "", v36}, quotaInStatus: true},
-		{name: "3.7", binaries: all(""), quotaInStatus: true},
+	paths := make([]string, len(r.versions))
+	for i, version := range r.versions {
+		if version != "" {
+			paths[i] = etcdtest.Binary(t, version)
+		}
 	}
+	return paths
 }
 
 // The verdict is the same for every supported release, however its responses
 // differ.
 func TestReleases(t *testing.T) {
 	t.Parallel()
-	for _, r := range releases(t) {
+	for _, r := range releases {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			e := etcdtest.New(t, etcdtest.Options{Binaries: r.binaries, QuotaBytes: smallQuota})
+			e := etcdtest.New(t, etcdtest.Options{Binaries: r.binaries(t), QuotaBytes: smallQuota})
 			c := newObserver(t, e.Endpoints())
 			v := wantHealthy(t, c, 3)
 			for i, m := range v.Members {
@@ -140,13 +147,13 @@ func loseQuorum(t *testing.T, e *etcdtest.Cluster, c *Observer) {
 // calls are answered.
 func TestReleasesWithoutCredentials(t *testing.T) {
 	t.Parallel()
-	for _, r := range releases(t) {
-		if r.binaries[0] != r.binaries[1] {
+	for _, r := range releases {
+		if r.versions[0] != r.versions[1] {
 			continue // mixed
 		}
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			e := etcdtest.New(t, etcdtest.Options{Members: 1, Binary: r.binaries[0], Auth: users})
+			e := etcdtest.New(t, etcdtest.Options{Members: 1, Binary: r.binaries(t)[0], Auth: users})
 			v := judge(t, newObserver(t, e.Endpoints()))
 			unknownQuorum(t, v, cluster.UnknownAuth)
 			if !v.Up || v.HasLeader.OK || v.VotersConfirmed.OK {
