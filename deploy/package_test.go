@@ -4,9 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -18,6 +20,12 @@ var packaged = []string{
 	"/usr/share/doc/etcd-monitor/licenses/go.LICENSE.txt", "/usr/share/doc/etcd-monitor/licenses/go.etcd.io/etcd/client/v3/LICENSE",
 }
 
+// These match the packages for this machine. Each format has its own names for some architectures.
+var (
+	debPattern = "*_" + strings.ReplaceAll(runtime.GOARCH, "ppc64le", "ppc64el") + ".deb"
+	rpmPattern = "*." + strings.NewReplacer("amd64", "x86_64", "arm64", "aarch64").Replace(runtime.GOARCH) + ".rpm"
+)
+
 // server is a machine with systemd and an etcd, which has the deb in /srv.
 type server struct {
 	t   *testing.T
@@ -27,7 +35,7 @@ type server struct {
 func startServer(t *testing.T, files map[string]string) server {
 	t.Helper()
 	root := t.TempDir()
-	files["srv/etcd-monitor.deb"], files["usr/local/bin/etcd"] = released(t, "*.deb"), etcdtest.Binary(t, "3.6")
+	files["srv/etcd-monitor.deb"], files["usr/local/bin/etcd"] = released(t, debPattern), etcdtest.Binary(t, "3.6")
 	for to, from := range files {
 		etcdtest.OK(t, os.MkdirAll(filepath.Dir(filepath.Join(root, to)), 0o755))
 		etcdtest.OK(t, os.WriteFile(filepath.Join(root, to), read(t, from), 0o755))
@@ -83,7 +91,7 @@ func TestReleaseDeb(t *testing.T) {
 
 // The package takes over the flags and the history of a unit that was copied by hand, and whose user was a dynamic one.
 func TestReleaseDebAfterAManualInstallation(t *testing.T) {
-	released(t, "*.deb")
+	released(t, debPattern)
 	program, err := binary()
 	etcdtest.OK(t, err)
 	s := startServer(t, map[string]string{"usr/local/bin/etcd-monitor": program, "etc/systemd/system/etcd-monitor.service": "systemd/etcd-monitor.service"})
@@ -103,12 +111,76 @@ func TestReleaseDebAfterAManualInstallation(t *testing.T) {
 	}
 }
 
-func TestReleaseRPM(t *testing.T) {
-	file := released(t, "*.rpm")
+// Whatever an administrator has done to the units, the package can be upgraded and removed.
+func TestReleaseDebWithChangedUnits(t *testing.T) {
+	s := startServer(t, map[string]string{})
+	for _, change := range []string{
+		"systemctl mask --now etcd-monitor etcd-backup.timer",
+		"systemctl mask etcd-monitor",
+		"systemctl mask --now etcd-backup.timer",
+		"systemctl stop etcd-backup.timer && rm /usr/lib/systemd/system/etcd-backup.timer",
+		`mkdir /run/systemd/system/etcd-monitor.service.d && printf '[Service]\nExecStartPre=/bin/false\n' >/run/systemd/system/etcd-monitor.service.d/broken.conf`,
+	} {
+		for _, action := range []string{"dpkg --install /srv/etcd-monitor.deb && dpkg --purge etcd-monitor", "dpkg --purge etcd-monitor"} {
+			s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor etcd-backup.timer")
+			s.sh(change + " && " + action + " && ! systemctl is-active etcd-monitor etcd-backup.timer")
+			s.sh("rm -rf /run/systemd/system/etcd-monitor.service.d && systemctl unmask etcd-monitor etcd-backup.timer && systemctl reset-failed")
+		}
+	}
+}
+
+// The manual of 0.1.0 put the configuration where the package has its own. This is the command of docs/upgrading.md.
+func TestReleaseDebOverAnEarlierConfiguration(t *testing.T) {
+	s := startServer(t, map[string]string{})
+	s.sh(`mkdir /etc/etcd-monitor && echo 'etcd: {name: earlier, endpoints: ["127.0.0.1:2379"]}' >/etc/etcd-monitor/etcd-monitor.yml`)
+	s.sh("dpkg --install --force-confold /srv/etcd-monitor.deb </dev/null && systemctl enable --now etcd-monitor")
+	s.seesQuorum("earlier")
+}
+
+// The restrictions of the unit leave it what an object store needs: the access keys, the network and temporary files.
+func TestReleaseDebSavesToABucket(t *testing.T) {
+	released(t, debPattern)
+	s := startServer(t, map[string]string{"usr/local/bin/versitygw": buildtest.Tool(t, "versitygw")})
+	s.sh("mkdir -p /srv/store/bucket /srv/meta && systemd-run versitygw --access=KEY_ID --secret=SECRET --port=127.0.0.1:9000 posix --sidecar=/srv/meta /srv/store")
+	etcdtest.Eventually(t, startLimit, "the store listens", func() bool { return s.sh("ss -Hltn sport = :9000") != "" })
+
+	s.sh("dpkg --install /srv/etcd-monitor.deb")
+	s.sh(`printf '[default]\naws_access_key_id = KEY_ID\naws_secret_access_key = SECRET\n' >/srv/keys && install -m 0640 -g etcd-monitor /srv/keys /etc/etcd-monitor/`)
+	s.sh(`echo 'backup: {directory: "s3://bucket/etcd", s3: {endpoint: "http://127.0.0.1:9000", credentials_file: /etc/etcd-monitor/keys}}' >>/etc/etcd-monitor/etcd-monitor.yml`)
+	s.sh("echo DESTINATION=s3://bucket/etcd/ >/etc/default/etcd-backup")
+
+	s.sh("systemctl start etcd-backup || { journalctl --unit=etcd-backup; false; }")
+	s.sh("etcd-monitor ctl snapshot status /srv/store/bucket/etcd/*.db")
+}
+
+// rpm calls the scripts with other arguments and in another order than dpkg. The database of a
+// machine with dpkg has no package that could meet a dependency.
+func TestReleaseRPMUnderSystemd(t *testing.T) {
+	s := startServer(t, map[string]string{"srv/etcd-monitor.rpm": releasedRPM(t)})
+	s.sh("rpm --upgrade --nodeps /srv/etcd-monitor.rpm && ! systemctl is-active etcd-monitor")
+	s.sh("systemctl enable --now etcd-monitor")
+	s.seesQuorum("default")
+
+	s.sh(`sed -i 's/^etcd:/&\n  name: changed/' /etc/etcd-monitor/etcd-monitor.yml`)
+	s.sh("rpm --reinstall --nodeps /srv/etcd-monitor.rpm && systemctl is-enabled etcd-monitor")
+	s.seesQuorum("changed")
+
+	s.sh("rpm --erase etcd-monitor && test ! -e /usr/bin/etcd-monitor && ! systemctl is-active etcd-monitor")
+	s.sh("test -s /var/lib/etcd-monitor/history.db && grep changed /etc/etcd-monitor/etcd-monitor.yml.rpmsave")
+}
+
+// releasedRPM returns the package, and skips the test if this machine cannot read it.
+func releasedRPM(t *testing.T) string {
+	t.Helper()
+	file := released(t, rpmPattern)
 	if _, err := exec.LookPath("rpm"); err != nil {
 		t.Skipf("*** NOT TESTED: %v ***", err)
 	}
+	return file
+}
 
+func TestReleaseRPM(t *testing.T) {
+	file := releasedRPM(t)
 	query := func(flags ...string) string {
 		return runIn(t, ".", nil, append([]string{"rpm", "--query", "--package", file}, flags...)...)
 	}

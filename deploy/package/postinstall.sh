@@ -11,7 +11,12 @@ done
 
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
-  systemctl try-restart etcd-monitor.service
+
+  # The files are in place. To fail now would leave the package half installed, and hold up other upgrades.
+  if ! systemctl try-restart etcd-monitor.service; then
+    echo "etcd-monitor: the service could not be restarted, see above." >&2
+    exit 0
+  fi
   systemctl --quiet is-active etcd-monitor.service ||
     echo "etcd-monitor: edit /etc/etcd-monitor/etcd-monitor.yml, then run: systemctl enable --now etcd-monitor"
 fi
