@@ -5,6 +5,7 @@ import (
 	"debug/buildinfo"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,6 +26,14 @@ func released(t *testing.T, pattern string) string {
 	if dir == "" {
 		t.Skip("*** NOT TESTED: the files of a release; make test-release builds them, and runs this ***")
 	}
+
+	// Nobody reads the log of a green workflow, and the next job publishes these files.
+	t.Cleanup(func() {
+		if t.Skipped() && os.Getenv("GITHUB_ACTIONS") != "" {
+			t.Error("a workflow must not skip a test of the release")
+		}
+	})
+
 	found, err := filepath.Glob(filepath.Join(dir, pattern))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%s matches %q: %v", pattern, found, err)
@@ -94,6 +103,27 @@ func TestReleaseArchive(t *testing.T) {
 		}
 		if !strings.Contains(licenses, "./"+m.Path+"/") {
 			t.Errorf("the licence of %s is missing", m.Path)
+		}
+	}
+}
+
+// A bill of materials names the platform of its program, not that of the machine which built it.
+func TestReleasePlatformOfBills(t *testing.T) {
+	bills, err := filepath.Glob(filepath.Join(filepath.Dir(released(t, "sha256sums.txt")), "*.cdx.json"))
+	if err != nil || len(bills) == 0 {
+		t.Fatalf("%d bills of materials, %v", len(bills), err)
+	}
+
+	for _, file := range bills {
+		var bill struct {
+			Metadata struct{ Component struct{ PURL string } }
+		}
+		etcdtest.OK(t, json.Unmarshal(read(t, file), &bill))
+		purl, err := url.Parse(bill.Metadata.Component.PURL)
+		etcdtest.OK(t, err)
+
+		if platform := purl.Query().Get("goos") + "-" + purl.Query().Get("goarch"); !strings.HasSuffix(file, "."+platform+".cdx.json") {
+			t.Errorf("%s describes %s", filepath.Base(file), purl)
 		}
 	}
 }

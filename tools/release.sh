@@ -49,7 +49,10 @@ licenses() {
     GOROOT=$(go env GOROOT) GOOS=$os GOARCH=amd64 CGO_ENABLED=0 "$tool" save ./cmd/... \
       --ignore github.com/etcd-monitor/etcd-monitor --save_path "$dir" 2>"$work/log" || { tail "$work/log" >&2 && exit 1; }
     cp internal/api/page/static/*.LICENSE.txt "$dir"
-    cp "$(go env GOROOT)/LICENSE" "$dir/go.LICENSE.txt"
+
+    # The standard library has the same licence as this module. The file in GOROOT depends on how Go
+    # was installed: distributions move it, and on GitHub's runners it is executable.
+    cp "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE" "$dir/go.LICENSE.txt"
     normalize "$dir"
   done
 }
@@ -100,14 +103,15 @@ packages() {
   done
 }
 
-# Each bill is read from the program itself, so it has exactly the modules that were linked.
+# Each bill is read from the program itself, so it has exactly the modules that were linked. Only
+# the platform in their package URLs is taken from the environment.
 sboms() {
   local tool platform program name
   tool=$(tools/build.sh cyclonedx-gomod)
   for platform in "${@:2}"; do
     for program in ".build/${platform/\//-}"/*; do
       name=$(basename "$program" .exe)
-      "$tool" bin -json -noserial -notimestamp -std -version "v$version" -output "$1/$name-$version.${platform/\//-}.cdx.json" "$program"
+      GOOS=${platform%/*} GOARCH=${platform#*/} "$tool" bin -json -noserial -notimestamp -std -version "v$version" -output "$1/$name-$version.${platform/\//-}.cdx.json" "$program"
     done
   done
 }
