@@ -54,9 +54,9 @@ AS_ROOT = $(if $(SUDO),-exec "$(SUDO) --preserve-env env 'PATH=$$PATH' 'HOME=$$H
 
 .PHONY: test-release
 test-release: PLATFORMS = linux/$(ARCH)
-test-release: ## install the deb, an archive and the module outside the checkout, and run each against etcd (as root, or with SUDO=sudo)
+test-release: ## install the packages, an archive and the module outside the checkout, and run each against etcd (as root, or with SUDO=sudo)
 	$(MAKE) release PLATFORMS='$(PLATFORMS)'
-	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^TestRelease' ./deploy
+	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./deploy
 
 # The workflow for a tag calls these. They need gh, docker and helm, and GH_TOKEN.
 # GitHub creates a package as a private one: after the first release, make the image and the chart public.
@@ -128,10 +128,14 @@ run-custom: build ## monitor ENDPOINTS on API_PORT with HEALTH_INTERVAL and METR
 benchmark: build ## load ENDPOINTS with 10000 mixed operations
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --run-benchmark --benchmark-type=mixed --benchmark-ops=10000
 
-.PHONY: docker-build docker-run docker-stop dev dev-stop
+.PHONY: docker-build docker-test docker-run docker-stop dev dev-stop
 docker-build: ## build the container image (needs docker)
 	$(MAKE) crossbuild linked-licenses PLATFORMS=linux/$(ARCH)
 	docker build --platform linux/$(ARCH) --build-arg ARCH=$(ARCH) -t $(IMAGE):$(VERSION) -t $(IMAGE):latest .
+
+docker-test: docker-build ## build the image, and start both of its programs
+	docker run --rm --network none --read-only --cap-drop ALL $(IMAGE):$(VERSION) --version
+	docker run --rm --network none --read-only --cap-drop ALL --entrypoint /bin/etcd-monitor-operator $(IMAGE):$(VERSION) --version
 
 docker-run: ## run the image in the host's network, monitoring ENDPOINTS
 	docker run -d --name etcd-monitor --network host --read-only --cap-drop ALL \
