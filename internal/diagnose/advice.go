@@ -46,8 +46,8 @@ func learners(in Input) []Step {
 		text := fmt.Sprintf("Member %s is a learner. It does not vote, its clients cannot write, and by default etcd accepts no further learner until it is promoted or removed.", m.Label)
 		promote := []string{in.ctl("member promote " + config.ShellQuote(m.ID.String()))}
 		switch lag, known := m.Lag.Get(); {
-		case dataInDoubt(in):
-			steps = append(steps, Step{text + " Do not promote it while the data of the members is in doubt: it may have copied wrong data.", nil})
+		case in.View.Health.State == cluster.Unhealthy:
+			steps = append(steps, Step{text + " Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.", nil})
 		case !known:
 			steps = append(steps, Step{text + " It is not known how far it is behind. This promotes it if it has caught up:", promote})
 		case lag > caughtUp:
@@ -57,13 +57,6 @@ func learners(in Input) []Step {
 		}
 	}
 	return steps
-}
-
-// dataInDoubt reports whether etcd or we have found that the members' data differs.
-func dataInDoubt(in Input) bool {
-	v := &in.View.Verdict
-	alarmed := v.CorruptSomewhere() || slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms[cluster.Corrupt] })
-	return alarmed || hasReason(in, "member_data_differs") || hasReason(in, "data_inconsistent")
 }
 
 // strayEndpoints names those that the health does not.

@@ -62,13 +62,9 @@ func TestAdvice(t *testing.T) {
 		{"a learner that has caught up", learner(cluster.Known[uint64](3)), "ctl member promote 3"},
 		{"a learner that is behind", learner(cluster.Known[uint64](50000)), "50000 entries behind"},
 		{"a learner with an unknown lag", learner(cluster.Opt[uint64]{}), "not known how far"},
-		{"a learner beside members that differ", func(v *fleet.View, r *Report) {
+		{"a learner of an unhealthy cluster", func(v *fleet.View, r *Report) {
 			learner(cluster.Known[uint64](3))(v, r)
-			v.Health.Reasons = []cluster.HealthReason{{Code: "member_data_differs"}}
-		}, "Do not promote it"},
-		{"a learner beside a corrupt member", func(v *fleet.View, r *Report) {
-			learner(cluster.Known[uint64](3))(v, r)
-			v.Verdict.Members[0].Alarms = map[string]bool{cluster.Corrupt: true}
+			v.Health.State = cluster.Unhealthy
 		}, "Do not promote it"},
 		{"four voters", func(v *fleet.View, _ *Report) { *v = working(4, "3.7.3") }, "no more failures than one of 3"},
 		{"an endpoint of no member", func(v *fleet.View, _ *Report) {
