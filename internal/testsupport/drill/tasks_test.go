@@ -129,6 +129,11 @@ var taskDrills = []Drill{{
 		m3.Configure("--data-dir=" + m3.realPath("/srv/etcd"))
 		m3.Follow("tasks#move-the-data-directory")
 		s.Recovered(3)
+
+		if s.Release == "3.7" { // It no longer deletes the file, so the manual leaves that to the operator.
+			m3.Run("systemctl stop etcd", "rm /srv/etcd/"+leftover, "systemctl start etcd")
+			s.Recovered(3)
+		}
 		m3.Run("test ! -e /srv/etcd/" + leftover)
 	},
 }, {
