@@ -799,7 +799,7 @@ groups:
               sum by (cluster, job, instance) (etcd_debugging_server_alarms)
               unless on (cluster, job, instance)
               sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-              <= on (cluster, job, instance) last_over_time(etcd_server:alarms[1h])
+              <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
             )
             or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
             or last_over_time(etcd_server:puts_at_alarm[1h])
