@@ -160,6 +160,14 @@ func TestAccessToHashes(t *testing.T) {
 	}
 }
 
+// The errors of several members are joined by line breaks, which a report must not show as invalid characters.
+func TestFailuresOfSeveralHashes(t *testing.T) {
+	r := New(Input{View: working(3, "3.7.3"), Compared: true, HashFailure: "endpoint a: denied\nendpoint b: denied"})
+	if want := "endpoint a: denied; endpoint b: denied"; r.Data.Failure != want {
+		t.Errorf("%q, want %q", r.Data.Failure, want)
+	}
+}
+
 // If a permission is missing, the report has the command to grant it.
 func TestAccess(t *testing.T) {
 	v := running("3.5.29")

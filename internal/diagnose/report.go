@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -153,7 +154,7 @@ func New(in Input) Report {
 	slices.SortStableFunc(r.Certificates, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 
 	if in.Compared {
-		r.Data = &Data{Failure: cluster.SafeEndpoint(in.HashFailure)}
+		r.Data = &Data{Failure: cluster.SafeEndpoint(strings.ReplaceAll(in.HashFailure, "\n", "; "))}
 		if v.Hash != nil && v.Hash.Mismatch.OK {
 			r.Data.Same = new(cluster.IsFalse(v.Hash.Mismatch))
 		}

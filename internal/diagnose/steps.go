@@ -302,7 +302,7 @@ func access(in Input) []Step {
 	})
 	if hashRejected {
 		steps = append(steps, Step{
-			"The data could not be compared. That needs the role root in every release:",
+			"The data could not be compared. That needs the role root in every release. Run this check as a user who has it, or grant it:",
 			[]string{"ETCDCTL_USER=root etcdctl user grant-role " + user + " root"},
 		})
 	}
