@@ -102,12 +102,21 @@ func TestReleaseDebAfterAManualInstallation(t *testing.T) {
 	if out := s.sh("dpkg --install /srv/etcd-monitor.deb"); !strings.Contains(out, "/etc/systemd/system/etcd-monitor.service is used instead") {
 		t.Errorf("no warning of the old unit: %s", out)
 	}
-	s.sh("rm /usr/local/bin/etcd-monitor /etc/systemd/system/etcd-monitor.service && systemctl daemon-reload && systemctl reenable etcd-monitor && systemctl restart etcd-monitor")
+	s.sh("mv /usr/local/bin/etcd-monitor /etc/systemd/system/etcd-monitor.service /srv && systemctl daemon-reload && systemctl reenable etcd-monitor && systemctl restart etcd-monitor")
 	s.seesQuorum("default")
 
 	s.sh(`grep '^etcd-monitor:' /etc/passwd && test "$(stat -c %U /var/lib/etcd-monitor/old.db)" = etcd-monitor`)
 	if now := s.sh("stat -c %i /var/lib/etcd-monitor/old.db"); now != history {
 		t.Errorf("the history is another file: inode %s, then %s", history, now)
+	}
+
+	// This is the way back of docs/upgrading.md.
+	s.sh("dpkg --remove etcd-monitor && cp /srv/etcd-monitor /usr/local/bin && cp /srv/etcd-monitor.service /etc/systemd/system")
+	s.sh("systemctl daemon-reload && systemctl enable --now etcd-monitor")
+	s.seesQuorum("default")
+	s.sh(`ls -l "/proc/$(systemctl show --property=MainPID --value etcd-monitor)/exe" | grep /usr/local/bin/`)
+	if now := s.sh("stat -c %i /var/lib/etcd-monitor/old.db"); now != history {
+		t.Errorf("after going back, the history is another file: inode %s, then %s", history, now)
 	}
 }
 
