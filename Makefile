@@ -45,9 +45,6 @@ UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/
 export GORACE ?= clear_shadow_mmap_threshold=1073741824
 NO_RACE = echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"
 
-# The packages whose tests start no etcd and no database. Those of api and fleet use a fake.
-PURE = $(shell $(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
-	awk '!/testsupport\/(etcdtest|alerttest)/ && $$1 !~ /store\/sql$$/ || $$1 ~ /internal\/(api|fleet)$$/ { print $$1 }')
 COMPILE = GO='$(GO)' tools/compile.sh
 BUILD = $(COMPILE) -ldflags '$(LDFLAGS)'
 LINT = "$$(tools/build.sh golangci-lint)"
@@ -58,7 +55,7 @@ PROMISES = $$($(GREP_TESTS) -l '^func TestPromise' . | xargs -n1 dirname | sort 
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## build bin/etcd-monitor
@@ -77,47 +74,58 @@ demo: build tools ## run the whole system on this machine, with a menu of faults
 	@exec .build/demo --prometheus "$$(tools/build.sh prometheus)" \
 		--alertmanager "$$(tools/build.sh alertmanager)" --pushgateway "$$(tools/build.sh pushgateway)"
 
-.PHONY: check
-check: ## formatting, vet and the tests that start no etcd: before every commit
+# Each test chooses its own size: see internal/testsupport/suite.
+.PHONY: check test test-all test-rest
+check: ## formatting, vet and every test that starts no other program: before every commit
 	@bad=$$(find . -name '*.go' -not -path './.cache/*' -exec gofmt -l {} +); \
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
-	$(GO) vet ./...
-	@race='$(RACE)'; $(GO) test -short $$race -p $(P) -timeout 2m $(PURE); [ -n "$$race" ] || $(NO_RACE)
-	$(GO) test ./deploy ./rules -run '^Test(SchemaKnowsTheConfiguration|ChartHoldsWhatIsShipped|AlertsAreTheList|Labels|Annotations|Runbooks|MetricsExist|ThresholdsFallBackToTheDefaults|Document|PrometheusRule)$$'
-	$(GO) test $(PROMISES) -run '^TestPromise'
+	@race='$(RACE)'; [ -n "$$race" ] || $(NO_RACE); \
+		set -x; $(GO) test -short -vet all $$race -p $(P) -timeout 10m $(PACKAGES)
 
-# tools/faults waits for minutes, and raises alerts if its members get the processor late. So it
-# runs beside the other packages, and these have a lower priority, unless PACKAGES was given. The
-# pipe only starts both at once.
-FAULTS_FIRST = others=$$($(GO) list ./... | grep -v '/tools/faults$$'); \
-	{ $$test ./tools/faults >&3 | nice -n 10 $$test $(filter-out ./...,$(PACKAGES)) $$others; } 3>&1
+TESTRUN = GO='$(GO)' .build/testrun -elections .ci/elections.txt
+# What make test has left to make test-rest.
+POSTPONED = .build/postponed.txt
 
-.PHONY: test
-test: tools ## all tests, against real etcd, with the race detector where it can run; the slowest are listed
-	$(COMPILE) -o .build/testlog ./tools/testlog
-	$(COMPILE) -o .build/member ./tools/run
+# $(call run_tests,ARGUMENTS OF TESTRUN) tests with the race detector. No result comes from Go's cache,
+# which does not know the programs that a test builds. tools/faults raises alerts if its members
+# get the processor late, so it is favoured.
+run_tests = race='$(RACE)'; rc=0; \
+	ETCDTEST_MEMBER='$(CURDIR)/.build/member' $(TESTRUN) -favour ./tools/faults $(1) \
+		-- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
+	[ -n "$$race" ] || $(NO_RACE); exit $$rc
+
+test: tools test-programs ## that, and each capability once on real etcd, Prometheus and Alertmanager
 	@# Without the race detector, as released, this package makes its system calls in another way.
 	$(COMPILE) test -vet off ./benchmark/rpc/internal/socket
-	@race='$(RACE)'; rc=0; export ETCDTEST_MEMBER='$(CURDIR)/.build/member'; \
-		test="$(GO) test -json -vet all $$race -p $(P) -timeout $(TIMEOUT)"; echo "$$test" $(PACKAGES); \
-		$(if $(filter file,$(origin PACKAGES)),$(FAULTS_FIRST),$$test $(PACKAGES)) | .build/testlog || rc=$$?; \
-		[ -n "$$race" ] || $(NO_RACE); exit $$rc
+	@$(call run_tests,-postpone $(POSTPONED) $(PACKAGES))
+
+test-all: test ## that, and the repetitions over versions, layouts and intervals, and what waits for long
+	@$(MAKE) --no-print-directory test-rest
+
+test-rest: tools test-programs ## what make test has left to make test-all
+	@$(call run_tests,-rest $(POSTPONED))
+
+.PHONY: test-programs
+test-programs:
+	$(COMPILE) -o .build/testrun ./tools/testrun
+	$(COMPILE) -o .build/member ./tools/run
 
 # The Kubernetes for tests: a release to download, such as 1.34. By default, the
 # pinned one is built.
 KUBERNETES_RELEASE ?=
 # Without both paths, the tests of the chart are skipped.
 KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(tools/build.sh operator-crds); \
-	ETCD_MONITOR_KUBERNETES="$$kubernetes" ETCD_MONITOR_OPERATOR_CRDS="$$crds" $(GO) test -count 1
+	ETCD_MONITOR_KUBERNETES="$$kubernetes" ETCD_MONITOR_OPERATOR_CRDS="$$crds"
 
 .PHONY: test-kubernetes manifests
-test-kubernetes: ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
-	$(KUBERNETES) $(if $(SHORT),-short) -v -timeout 30m -run '^Test(Kubernetes|Node|Chart|Manifests)' ./deploy
+test-kubernetes: test-programs ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
+	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(TESTRUN) -v ./deploy \
+		-- -count 1 -timeout 30m -run '^Test(Kubernetes|Node|Chart|Manifests)'
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
-	$(KUBERNETES) -run '^Test(Chart|Manifests)' ./deploy -update
+	$(KUBERNETES) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./deploy -update
 
-.PHONY: tools etcd-versions
+.PHONY: tools etcd-versions test-packages
 tools: etcd-versions # the programs that tests run
 	@for t in promtool prometheus amtool alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
@@ -126,6 +134,9 @@ tools: etcd-versions # the programs that tests run
 
 etcd-versions: ## build or download the older etcd servers for tests, print their paths
 	@tools/etcd-versions.sh
+
+test-packages: ## install the Debian packages without which some tests are skipped; needs root or sudo
+	@tools/packages.sh
 
 .PHONY: vet-others
 vet-others: ## go vet for Windows and macOS
@@ -179,20 +190,19 @@ bench-compare: build ## compare the benchmark with etcd's own: CPU and throughpu
 loadtest: ## measure the latency of the API, with a quorum and without (a minute, on an idle machine)
 	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/app
 
-drills: tools ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
-	ETCD_MONITOR_DRILLS=all $(GO) test -count 1 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)' ./internal/testsupport/drill
+drills: tools test-programs ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
+	ETCD_MONITOR_DRILLS=all $(TESTRUN) ./internal/testsupport/drill \
+		-- -count 1 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)'
 
-soak: tools ## run the long tests (TestSoak*)
-	@# No race detector: the members of the current etcd run in the test binary, and would be ten times slower.
-	ETCD_MONITOR_SOAK=1 $(GO) test -count 1 -v -p 1 -timeout 4h -run '^TestSoak' ./...
+soak: tools ## the soak tests, and all random tests, with a new seed (hours; SOAK=Walk or PART=1/6 for some)
+	@GO='$(GO)' SOAK='$(SOAK)' PART='$(PART)' tools/soak.sh
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts on real clusters with faults, write docs/fault-matrix.md (half an hour; FAULTS="a,b" for some)
 	ETCD_MONITOR_FAULTS="$(FAULTS)" $(GO) test -count 1 -v -timeout 2h ./tools/faults -run '^TestFaults$$' -update
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
-	@$(GREP_TESTS) -Eo '^func Fuzz[A-Za-z0-9_]*' . | while IFS=: read -r file target; do \
-		(set -x; $(GO) test -run '^$$' -fuzz "^$${target#func }$$" -fuzztime $(FUZZTIME) "$$(dirname "$$file")"); done
+	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)
 
 coverage: tools ## run all tests, write coverage.html, print the total
 	$(GO) test -p $(P) -timeout $(TIMEOUT) -coverpkg ./... -coverprofile coverage.out ./...

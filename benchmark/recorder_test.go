@@ -2,10 +2,11 @@ package benchmark
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestQuantiles: accurate to three digits, exact at both ends, and missing if
@@ -13,7 +14,7 @@ import (
 func TestQuantiles(t *testing.T) {
 	s := newHistogram(fineDigits)
 	exact := make([]float64, 0, 5000)
-	r := rand.New(rand.NewPCG(1, 2))
+	r := suite.Random(t)
 	for range 5000 {
 		d := time.Duration(math.Exp(r.NormFloat64()*2+14)) * time.Nanosecond
 		s.add(d)

@@ -2,12 +2,12 @@ package dashboards
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSchema checks the dashboards against the types that Grafana generates
@@ -19,7 +19,7 @@ func TestSchema(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
-	if out, err := exec.CommandContext(t.Context(), tool, files...).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, tool, files...).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 	good := text(t, "cluster.json")
@@ -43,7 +43,7 @@ func TestSchema(t *testing.T) {
 		if err := os.WriteFile(bad, []byte(changed), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := exec.CommandContext(t.Context(), tool, bad).Run(); err == nil {
+		if err := suite.Command(t, tool, bad).Run(); err == nil {
 			t.Errorf("%s: %s passes", what, change[1])
 		}
 	}

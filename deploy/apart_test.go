@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
@@ -32,7 +33,7 @@ func apart(t *testing.T, programs []string, script string, args ...string) []str
 		}
 	}
 	flags := []string{"--mount", "--net", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"}
-	if out, err := exec.CommandContext(t.Context(), "unshare", append(flags, "true")...).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, "unshare", append(flags, "true")...).CombinedOutput(); err != nil {
 		t.Skipf("*** NOT TESTED: only root may create namespaces: %v: %s ***", err, out)
 	}
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))

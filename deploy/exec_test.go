@@ -3,7 +3,6 @@ package deploy_test
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // advised returns the commands that the manual runs with kubectl exec, without redirections.
@@ -38,7 +38,7 @@ type sandbox struct{ root, volumes string }
 
 func newSandbox(t *testing.T, pod object, config string) sandbox {
 	t.Helper()
-	if out, err := exec.CommandContext(t.Context(), "unshare", "--mount", "--pid", "--fork", "--mount-proc", "true").CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, "unshare", "--mount", "--pid", "--fork", "--mount-proc", "true").CombinedOutput(); err != nil {
 		t.Skipf("*** NOT TESTED: only root may create namespaces: %v: %s ***", err, out)
 	}
 	s := sandbox{t.TempDir(), t.TempDir()}
@@ -74,7 +74,7 @@ func (s sandbox) run(t *testing.T, container object, command ...string) (stdout,
 		args = append(args, filepath.Join(s.volumes, in[string](t, mount, "name")), in[string](t, mount, "mountPath"), mode)
 	}
 
-	cmd := exec.CommandContext(t.Context(), "unshare", slices.Concat(args, []string{"--"}, command)...) //nolint:gosec // commands of our manual
+	cmd := suite.Command(t, "unshare", slices.Concat(args, []string{"--"}, command)...) //nolint:gosec // commands of our manual
 	cmd.Env = []string{"PATH=/bin:/usr/bin"}
 	variables, _ := container["env"].([]any)
 	for _, v := range variables {

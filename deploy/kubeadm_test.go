@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestKubernetesKubeadmCommands lets kubeadm parse each of its commands in the manual and the code. With
@@ -37,7 +38,7 @@ func TestKubernetesKubeadmCommands(t *testing.T) {
 
 	for line, path := range found {
 		words, _, _ := strings.Cut(line, " -")
-		out, err := exec.CommandContext(t.Context(), kubeadm, append(strings.Fields(line)[1:], "--help")...).CombinedOutput()
+		out, err := suite.Command(t, kubeadm, append(strings.Fields(line)[1:], "--help")...).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "Usage:\n  "+words+" [") {
 			t.Errorf("%s: kubeadm does not know %q: %v", path, line, err)
 		}

@@ -198,9 +198,7 @@ const loadPods, loadDeployments = 1000, 4
 // happens to etcd. The test logs the cost. Its limit is generous, because both
 // figures depend on the machine.
 func (k *controlPlane) fails(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes minutes: make soak runs it")
-	}
+	underLoad(t)
 	began, before := time.Now(), k.etcd.CPU(t)
 	for i := range loadDeployments {
 		k.kubectl(t, "create", "deployment", fmt.Sprintf("load-%d", i), "--image=none", "--replicas=0")

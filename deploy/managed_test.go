@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -293,7 +293,7 @@ func (m *managed) replay(t *testing.T, healthy, filled string) {
 	etcdtest.OK(t, err)
 	m.write(t, "rules.yml", m.rules)
 	m.write(t, "replay.yml", string(text))
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "test", "rules", m.file("replay.yml")).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, buildtest.Tool(t, "promtool"), "test", "rules", m.file("replay.yml")).CombinedOutput(); err != nil {
 		t.Errorf("promtool: %v\n%s", err, out)
 	}
 }
@@ -312,7 +312,7 @@ func (m *managed) follow(t *testing.T, runbook string, full bool) {
 
 	for _, block := range blocks {
 		for line := range strings.Lines(strings.TrimSpace(block[1])) {
-			cmd := exec.CommandContext(t.Context(), "bash", "-o", "pipefail", "-c", line)
+			cmd := suite.Command(t, "bash", "-o", "pipefail", "-c", line)
 			cmd.Dir = m.dir
 			cmd.Env = append(os.Environ(), "PATH="+m.programs+":"+os.Getenv("PATH"), "KUBECONFIG="+m.file("kubeconfig"), "KUBECACHEDIR="+m.dir,
 				"RESOURCE=configmaps", "NAMESPACE=kube-public", "SELECTOR=app=chosen")

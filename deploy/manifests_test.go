@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -34,11 +34,24 @@ var presets = map[string][]string{
 // test-kubernetes gets from tools/kubernetes.sh.
 func tools(t *testing.T) string {
 	t.Helper()
+	suite.Starts(t, "Kubernetes")
+
 	path := os.Getenv("ETCD_MONITOR_KUBERNETES")
 	if path == "" {
 		t.Skip("needs Helm and a control plane: make test-kubernetes")
 	}
 	return path
+}
+
+// withoutLoad is set by make test-kubernetes SHORT=1.
+var withoutLoad = os.Getenv("ETCDTEST_NO_LOAD") != ""
+
+// underLoad marks a test that takes minutes and both processors.
+func underLoad(t *testing.T) {
+	t.Helper()
+	if withoutLoad {
+		t.Skip("puts load on the control plane: make test-kubernetes runs it without SHORT=1")
+	}
 }
 
 // template returns the output of "helm template" for the chart, or for one of
@@ -64,7 +77,7 @@ func templated(t *testing.T, only string, values ...string) ([]byte, error) {
 		}
 		args = append(args, v)
 	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(tools(t), "helm"), args...)
+	cmd := suite.Command(t, filepath.Join(tools(t), "helm"), args...)
 	var errors strings.Builder
 	cmd.Stderr = &errors
 	out, err := cmd.Output()

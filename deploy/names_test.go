@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Values that together give every kind of object: the operator excludes backups.
@@ -35,13 +35,13 @@ var earlierCommits = []string{"53d90dc6", "e938cee8"}
 // earlierChart returns the directory with the chart of a commit.
 func earlierChart(t *testing.T, commit string) string {
 	t.Helper()
-	archive, err := exec.CommandContext(t.Context(), "git", "-C", "..", "archive", commit, "deploy/"+chart).Output()
+	archive, err := suite.Command(t, "git", "-C", "..", "archive", commit, "deploy/"+chart).Output()
 	if err != nil {
 		t.Skipf("*** NOT TESTED: this checkout lacks the commit %s: %v ***", commit, err)
 	}
 
 	dir := t.TempDir()
-	unpack := exec.CommandContext(t.Context(), "tar", "-xC", dir)
+	unpack := suite.Command(t, "tar", "-xC", dir)
 	unpack.Stdin = bytes.NewReader(archive)
 	etcdtest.OK(t, unpack.Run())
 	return filepath.Join(dir, "deploy", chart)

@@ -2,7 +2,6 @@ package deploy_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // startNode starts a control-plane node of kubeadm, with a kubelet and containers, in namespaces
@@ -83,7 +83,7 @@ func (k *controlPlane) restores(t *testing.T) {
 	there := func(script string) string {
 		t.Helper()
 		command := slices.Concat(k.enter, []string{"bash", "-euc", "cd /srv; " + script})
-		out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput()
+		out, err := suite.Command(t, command[0], command[1:]...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v: %s", script, err, out)
 		}

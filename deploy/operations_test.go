@@ -16,14 +16,13 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestKubernetesOperations runs operations on the etcd of a real API server,
 // while a client writes through that API server.
 func TestKubernetesOperations(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes minutes: make soak runs it")
-	}
+	underLoad(t)
 	k := startControlPlane(t)
 	etcdtest.OK(t, k.etcd.Waste(t.Context(), 100))
 	for _, o := range []struct {
@@ -58,7 +57,7 @@ func (k *controlPlane) command(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	program, err := binary()
 	etcdtest.OK(t, err)
-	cmd := exec.CommandContext(t.Context(), program, append([]string{"ctl"}, args...)...)
+	cmd := suite.Command(t, program, append([]string{"ctl"}, args...)...)
 	cert := k.etcd.ClientCert()
 	cmd.Env = append(os.Environ(), "ETCDCTL_ENDPOINTS="+strings.Join(k.etcd.Endpoints(), ","),
 		"ETCDCTL_CACERT="+k.etcd.CA().File, "ETCDCTL_CERT="+cert.CertFile, "ETCDCTL_KEY="+cert.KeyFile)

@@ -47,9 +47,7 @@ var mistakes = []struct {
 // scales: of 1,000 objects with a Secret each, a tenth is broken. All others are monitored, and
 // changes still arrive in time.
 func (k *controlPlane) scales(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes minutes, and needs both processors")
-	}
+	underLoad(t)
 	o := secured()
 	o.Members = 1
 	c := etcdtest.New(t, o)

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
@@ -24,7 +24,7 @@ import (
 func TestChartKnowsTheTypes(t *testing.T) {
 	tools(t)
 	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "controller-gen"), "crd", "paths=../api/etcd/v1alpha1", "output:crd:dir="+dir).CombinedOutput()
+	out, err := suite.Command(t, buildtest.Tool(t, "controller-gen"), "crd", "paths=../api/etcd/v1alpha1", "output:crd:dir="+dir).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -114,7 +114,7 @@ func (k *controlPlane) startReplica(t *testing.T, namespace string, manifest map
 		}
 		return args
 	}
-	if out, err := exec.CommandContext(t.Context(), operator, args("initContainers", 0)...).CombinedOutput(); err != nil { //nolint:gosec // our own program
+	if out, err := suite.Command(t, operator, args("initContainers", 0)...).CombinedOutput(); err != nil { //nolint:gosec // our own program
 		t.Fatalf("prepare: %v: %s", err, out)
 	}
 	r.pod = &pod{start(t, "exporter", exporter, args("containers", 0)...), "http://" + address, &http.Client{Timeout: time.Minute}, config}

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
@@ -30,15 +31,8 @@ const scrapes = "global: {scrape_interval: 15s, scrape_timeout: 10s, evaluation_
 // Then it updates the pods one by one, like a DaemonSet. That must not cause
 // alerts or gaps in the metrics either.
 func TestSoakHealthyCluster(t *testing.T) {
-	length := os.Getenv("ETCD_MONITOR_SOAK")
-	if length == "" {
-		t.Skip("takes half an hour: make soak")
-	}
+	quiet := suite.SoakFor(t, 30*time.Minute)
 	const settle = 30 * time.Second // minReadySeconds
-	quiet, err := time.ParseDuration(length)
-	if err != nil {
-		quiet = 30 * time.Minute
-	}
 	options := secured()
 	options.Fsync = true
 	c := etcdtest.New(t, options)

@@ -2,13 +2,13 @@ package deploy_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSystemd installs the units as their comments and docs/installation.md say, with a key that
@@ -81,14 +81,14 @@ func boot(t *testing.T, root string, programs ...string) func(command ...string)
 	run := func(command ...string) string {
 		t.Helper()
 		command = slices.Concat(enter, command)
-		out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput()
+		out, err := suite.Command(t, command[0], command[1:]...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v: %s", command, err, out)
 		}
 		return string(out)
 	}
 	machine(t, startLimit, "systemd has started", func() bool {
-		return exec.CommandContext(t.Context(), enter[0], append(enter[1:], "systemctl", "is-active", "basic.target")...).Run() == nil
+		return suite.Command(t, enter[0], append(enter[1:], "systemctl", "is-active", "basic.target")...).Run() == nil
 	})
 	return run
 }

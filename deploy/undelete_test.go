@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // application is a namespace NAME with its content, and a CRD with its objects.
@@ -77,7 +77,7 @@ func TestKubernetesUndelete(t *testing.T) {
 
 	// That nothing happens is not a condition to wait for.
 	wait := 5 * time.Minute
-	if testing.Short() {
+	if withoutLoad {
 		wait = 5 * time.Second
 	}
 	<-time.After(wait)
@@ -184,7 +184,7 @@ func (k *controlPlane) tryCtl(t *testing.T, args ...string) (string, error) {
 
 	cert := k.etcd.ClientCert()
 	login := []string{"ctl", "--endpoints=" + strings.Join(k.etcd.Endpoints(), ","), "--cacert=" + k.etcd.CA().File, "--cert=" + cert.CertFile, "--key=" + cert.KeyFile}
-	out, err := exec.CommandContext(t.Context(), program, append(login, args...)...).CombinedOutput()
+	out, err := suite.Command(t, program, append(login, args...)...).CombinedOutput()
 	return string(out), err
 }
 

@@ -3,12 +3,12 @@ package rules_test
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -102,7 +102,7 @@ func TestCheckAlertmanager(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), m.want) || !strings.HasPrefix(err.Error(), file) {
 				t.Errorf("%v\nwant %q", err, m.want)
 			}
-			out, failed := exec.CommandContext(t.Context(), amtool, "check-config", file).CombinedOutput()
+			out, failed := suite.Command(t, amtool, "check-config", file).CombinedOutput()
 			if m.late && failed != nil || !m.late && failed == nil {
 				t.Errorf("amtool: should fail: %v, got %v\n%s", !m.late, failed, out)
 			}
@@ -129,7 +129,7 @@ receivers:
     webhook_configs: [{url: 'http://127.0.0.1/', payload: {text: '{{ .CommonAnnotations.summary }}', blocks: [{type: section}]}}]
     jira_configs: [{api_url: 'http://127.0.0.1/', project: OPS, issue_type: Bug, fields: {customfield_1: {value: etcd}}}]
 `)
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, buildtest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
 		t.Fatalf("amtool: %v\n%s", err, out)
 	}
 	if err := rules.CheckAlertmanager(file); err != nil {
@@ -140,7 +140,7 @@ receivers:
 // The list of known keys matches the pinned version of Alertmanager.
 func TestKeysAreAlertmanagers(t *testing.T) {
 	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), "go", "run", "./keys")
+	cmd := suite.Command(t, "go", "run", "./keys")
 	cmd.Dir = "../tools/alertmanager"
 	var errs strings.Builder
 	cmd.Stderr = &errs

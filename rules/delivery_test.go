@@ -2,7 +2,6 @@ package rules_test
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // daemons are the Alertmanagers that the configuration must work with: the
@@ -108,7 +108,7 @@ func TestAmtoolAccepts(t *testing.T) {
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
 	for _, args := range [][]string{nil, {"--enable-feature=utf8-strict-mode"}, {"--enable-feature=classic-mode"}} {
-		out, err := exec.CommandContext(t.Context(), amtool, append([]string{"check-config", "alertmanager.yml"}, args...)...).CombinedOutput()
+		out, err := suite.Command(t, amtool, append([]string{"check-config", "alertmanager.yml"}, args...)...).CombinedOutput()
 		if err != nil {
 			t.Errorf("amtool check-config %v: %v\n%s", args, err, out)
 		}

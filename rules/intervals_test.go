@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // tick is the shortest scrape interval, and the resolution of the tests that are generated here.
@@ -27,14 +28,13 @@ var scrapeIntervals = []time.Duration{tick, 15 * time.Second, 30 * time.Second, 
 
 // The hardest corner of the matrix, without the alerts whose tests last for hours.
 func TestAlertsFireAtLongestInterval(t *testing.T) {
+	suite.Long(t, "repeats TestRules at another interval")
 	t.Parallel()
 	everyAlertFires(t, longestInterval, asExponential, time.Hour)
 }
 
 func TestSoakIntervalsAndHistograms(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak")
-	}
+	suite.Soak(t, "takes minutes")
 	for _, every := range scrapeIntervals {
 		t.Run(every.String()+"/elections", func(t *testing.T) {
 			t.Parallel()

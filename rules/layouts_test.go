@@ -2,12 +2,13 @@ package rules_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // layout changes the input of some files in rules/tests.
@@ -40,14 +41,13 @@ var layouts = []layout{
 }
 
 func TestRulesInOtherLayouts(t *testing.T) {
+	suite.Long(t, "repeats TestRules in other layouts")
 	t.Parallel()
 	inLayouts(t, layouts...)
 }
 
 func TestSoakRulesWithNativeHistograms(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak")
-	}
+	suite.Soak(t, "takes minutes")
 	inLayouts(t, layout{"converted", "*.yml", 300, asConverted.store, nil}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var update = flag.Bool("update", false, "rewrite generated files")
@@ -43,7 +43,7 @@ func promtool(t *testing.T, args ...string) {
 func runPromtool(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	// It only computes. Tests in other packages measure time, so they take precedence.
-	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"-n", "19", buildtest.Tool(t, "promtool")}, args...)...)
+	cmd := suite.Command(t, "nice", append([]string{"-n", "19", buildtest.Tool(t, "promtool")}, args...)...)
 	cmd.Env = append(os.Environ(), "GOGC=400") // 20 % faster, for some more memory
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -3,7 +3,6 @@ package rules_test
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -16,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -248,7 +248,7 @@ func TestAlertmanagerOfAConfiguration(t *testing.T) {
 			if err := os.CopyFS(filepath.Join(dir, "templates"), os.DirFS("templates")); err != nil {
 				t.Fatal(err)
 			}
-			if out, err := exec.CommandContext(t.Context(), amtool, "check-config", "--enable-feature=utf8-strict-mode", file).CombinedOutput(); err != nil {
+			if out, err := suite.Command(t, amtool, "check-config", "--enable-feature=utf8-strict-mode", file).CombinedOutput(); err != nil {
 				t.Fatalf("amtool: %v\n%s\n%s", err, out, got.Config)
 			}
 			for severity, want := range c.routes {
@@ -257,7 +257,7 @@ func TestAlertmanagerOfAConfiguration(t *testing.T) {
 					labels = []string{"severity=none", "alertname=EtcdMonitorWatchdog"}
 				}
 				args := append([]string{"config", "routes", "test", "--config.file=" + file, "--verify.receivers=" + want}, labels...)
-				if out, err := exec.CommandContext(t.Context(), amtool, args...).CombinedOutput(); err != nil {
+				if out, err := suite.Command(t, amtool, args...).CombinedOutput(); err != nil {
 					t.Errorf("%s: %s\n%s", severity, out, got.Config)
 				}
 			}

@@ -5,14 +5,13 @@ package main
 import (
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // resident runs a benchmark with ops reads, and returns its peak memory in MiB. It is the program as
@@ -21,7 +20,7 @@ import (
 func resident(t *testing.T, program, endpoint, engine string, ops int) (peak float64) {
 	t.Helper()
 	var out strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, strings.Fields(fmt.Sprintf(
+	cmd := suite.Command(t, program, strings.Fields(fmt.Sprintf(
 		"benchmark read --serializable --key-space=1000 --engine=%s --ops=%d --endpoints=%s", engine, ops, endpoint))...)
 	cmd.Stdout, cmd.Stderr = &out, &out
 	etcdtest.OK(t, cmd.Start())
@@ -46,17 +45,10 @@ func resident(t *testing.T, program, endpoint, engine string, ops int) (peak flo
 	}
 }
 
-func releasedProgram(t *testing.T) string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "etcd-monitor")
-	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, file))
-	return file
-}
-
 // TestBenchmarkMemory: latencies are kept in histograms, so ten times as many
 // operations need no more memory.
 func TestBenchmarkMemory(t *testing.T) {
-	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), releasedProgram(t)
+	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), buildtest.Program(t, buildtest.Exporter)
 	few := resident(t, program, c.Member(0).Endpoint(), "h2", 10_000)
 	many := resident(t, program, c.Member(0).Endpoint(), "h2", 100_000)
 	t.Logf("10 000 reads: %.0f MiB, 100 000: %.0f MiB", few, many)
@@ -68,10 +60,8 @@ func TestBenchmarkMemory(t *testing.T) {
 
 // TestSoakBenchmarkMemory does the same with 10 million reads.
 func TestSoakBenchmarkMemory(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes long: make soak")
-	}
-	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), releasedProgram(t)
+	suite.Soak(t, "takes long")
+	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), buildtest.Program(t, buildtest.Exporter)
 	for _, engine := range []string{"h2", "grpc"} {
 		many := resident(t, program, c.Member(0).Endpoint(), engine, 10_000_000)
 		t.Logf("%s: 10 million reads in %.0f MiB", engine, many)

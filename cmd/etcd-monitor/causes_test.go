@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/incident"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // staged is a cause that acts on the leader (0), or on the first or second follower.
@@ -33,9 +34,7 @@ func TestCauseOfASlowDisk(t *testing.T) {
 // TestSoakCauses stages each cause on each release, on the linked one three times, and three pairs.
 // If ETCD_MONITOR_INCIDENT_LOGS names a directory, the logs of the members are kept there.
 func TestSoakCauses(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes ten minutes on an idle machine: make soak runs it")
-	}
+	suite.Soak(t, "takes ten minutes on an idle machine")
 
 	for _, kind := range incident.Kinds {
 		for role := range 3 {

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const repo = "../.."
@@ -68,6 +69,8 @@ func newSandbox(t *testing.T, e *etcdtest.Cluster) *sandbox {
 			}
 		}
 	}
+
+	suite.Starts(t, "etcd-monitor")
 	binary := filepath.Join(d.dir, "bin", "etcd-monitor")
 	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, binary))
 	if _, err := exec.LookPath("curl"); err != nil {

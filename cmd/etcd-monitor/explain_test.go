@@ -2,10 +2,10 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -29,7 +29,7 @@ func TestExplain(t *testing.T) {
 		{args: ".", want: "is a directory", code: 1},
 		{args: log + " " + log, want: "named twice", code: 2},
 	} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], strings.Fields("explain "+c.args)...)
+		cmd := suite.Command(t, os.Args[0], strings.Fields("explain "+c.args)...)
 		cmd.Env, cmd.Stdin = append(os.Environ(), "RUN_AS_PROGRAM=1"), strings.NewReader(c.stdin)
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState.ExitCode() != c.code || !strings.Contains(string(out), c.want) {

@@ -12,11 +12,14 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestLogWithoutReader: monitoring goes on if the program that reads the log has ended, as in
 // "etcd-monitor 2>&1 | head".
 func TestLogWithoutReader(t *testing.T) {
+	suite.Starts(t, "etcd-monitor")
+
 	read, write, err := os.Pipe()
 	etcdtest.OK(t, err)
 	cmd := exec.Command(os.Args[0], "--web.listen-address=127.0.0.1:0", "--endpoints=127.0.0.1:1") //nolint:noctx // ended below

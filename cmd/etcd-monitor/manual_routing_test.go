@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // channelKeys are what each channel needs in the configuration.
@@ -185,7 +185,7 @@ func joinRoutings(t *testing.T, routings []routing) (file string) {
 func routesTaken(t *testing.T, file string, labels ...string) map[string][]string {
 	t.Helper()
 	args := append([]string{"config", "routes", "test", "--config.file=" + file}, labels...)
-	out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "amtool"), args...).CombinedOutput()
+	out, err := suite.Command(t, buildtest.Tool(t, "amtool"), args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("amtool: %v\n%s", err, out)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const chartDir = repo + "/deploy/helm/etcd-monitor"
@@ -160,7 +160,7 @@ func (c *yamlChecker) prometheus(o yamlObject) error {
 }
 
 func runChecker(t *testing.T, tool string, args ...string) error {
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, tool), args...).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, buildtest.Tool(t, tool), args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", tool, err, out)
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -26,6 +25,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // jsonCommand is a command of ctl that prints JSON, with an example of its use.
@@ -206,7 +206,7 @@ func TestPromiseOfJSON(t *testing.T) {
 func (c jsonCommand) run(t *testing.T, args []string) json.RawMessage {
 	t.Helper()
 	var errs bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd := suite.Command(t, os.Args[0])
 	cmd.Args, cmd.Env, cmd.Stdin, cmd.Stderr = args, append(os.Environ(), "RUN_AS_PROGRAM=1"), strings.NewReader(c.stdin), &errs
 	out, err := cmd.StdoutPipe()
 	etcdtest.OK(t, err)

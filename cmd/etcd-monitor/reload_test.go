@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestMain lets tests start this binary as the program, or as an etcd member.
@@ -50,6 +51,8 @@ func program(t *testing.T, args ...string) *process {
 // programWith is program with further variables.
 func programWith(t *testing.T, variables []string, args ...string) *process {
 	t.Helper()
+	suite.Starts(t, "etcd-monitor")
+
 	p := &process{t: t, log: &buffer{}, done: make(chan error, 1)}
 	exe, err := os.Executable()
 	if err != nil {

@@ -3,12 +3,12 @@ package main
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestExamples checks that the example in the help of each command is valid: it belongs to
@@ -83,7 +83,7 @@ echo "${COMPREPLY[*]}"`
 		"benchmark write --o": "--ops --output",
 	} {
 		args := append([]string{"-c", script, "bash", "etcd-monitor"}, strings.Split(line, " ")...)
-		cmd := exec.CommandContext(t.Context(), "bash", args...)
+		cmd := suite.Command(t, "bash", args...)
 		cmd.Env = append(os.Environ(), "RUN_AS_PROGRAM=1", "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
 		if got := strings.TrimSpace(string(out)); err != nil || got != want {

@@ -17,42 +17,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestWhatIsValidStarts tries random configurations for some seconds: serve starts with what
-// check config accepts, and stops.
-func TestWhatIsValidStarts(t *testing.T) { walkConfigurations(t, 5*time.Second) }
-
-// TestSoakConfigurations does it for ten minutes. ETCD_MONITOR_SEED repeats a walk.
-func TestSoakConfigurations(t *testing.T) {
-	how := os.Getenv("ETCD_MONITOR_SOAK")
-	if how == "" {
-		t.Skip("takes ten minutes: make soak runs it")
-	}
-	length, err := time.ParseDuration(how)
-	if err != nil {
-		length = 10 * time.Minute
-	}
-	walkConfigurations(t, length)
+// TestWhatIsValidStarts tries random configurations: serve starts with what check config accepts,
+// and stops. Their number is fixed, so that a slow machine tries the same ones as a quick one.
+func TestWhatIsValidStarts(t *testing.T) {
+	walkConfigurations(t, func(tried int) bool { return tried < 200 })
 }
 
-func walkConfigurations(t *testing.T, length time.Duration) {
+// TestSoakConfigurations does it for ten minutes.
+func TestSoakConfigurations(t *testing.T) {
+	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
+	walkConfigurations(t, func(int) bool { return time.Now().Before(end) })
+}
+
+func walkConfigurations(t *testing.T, more func(tried int) bool) {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("ETCD_MONITOR_SEED"); text != "" {
-		_, err := fmt.Sscan(text, &seed)
-		etcdtest.OK(t, err)
-	}
-	t.Logf("seed %d", seed)
+	random := suite.Random(t)
 	keys := documentedKeys(t)
 	t.Chdir(t.TempDir())
 	etcdtest.OK(t, os.Mkdir("directory", 0o755))
 	for name, content := range map[string]string{"text": "hello\n", "empty": "", "targets.yml": "- targets: ['127.0.0.1:1']\n"} {
 		write(t, name, content)
 	}
-	random := rand.New(rand.NewPCG(seed, 0))
+
 	tried, valid := 0, 0
-	for end := time.Now().Add(length); time.Now().Before(end); tried++ {
+	for ; more(tried); tried++ {
 		address, err := freeport.Addr()
 		etcdtest.OK(t, err)
 		text, err := json.MarshalIndent(randomConfiguration(random, keys, address), "", " ")
@@ -63,7 +54,7 @@ func walkConfigurations(t *testing.T, length time.Duration) {
 		}
 		valid++
 		if wrong := startsAndStops(t, address); wrong != "" {
-			t.Errorf("seed %d, configuration %d is valid, but %s\n%s", seed, tried, wrong, text)
+			t.Errorf("configuration %d is valid, but %s\n%s", tried, wrong, text)
 		}
 	}
 	t.Logf("%d of %d configurations were valid", valid, tried)
@@ -76,7 +67,7 @@ func walkConfigurations(t *testing.T, length time.Duration) {
 func startsAndStops(t *testing.T, address string) string {
 	t.Helper()
 	limit := 30 * time.Second // others use the machine, too
-	if os.Getenv("ETCD_MONITOR_SOAK") != "" {
+	if os.Getenv(suite.Soaking) != "" {
 		limit = 10 * time.Second
 	}
 	ctx, stop := context.WithCancel(t.Context())

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -17,35 +16,26 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestAnyRequest sends random requests to every route for a second, see walkRoutes.
-func TestAnyRequest(t *testing.T) { walkRoutes(t, time.Second) }
+// TestAnyRequest sends random requests to every route, see walkRoutes. Their number is fixed, so
+// that a slow machine sends the same ones as a quick one.
+func TestAnyRequest(t *testing.T) {
+	walkRoutes(t, func(sent int) bool { return sent < 1000 })
+}
 
-// TestSoakRequests does it for ten minutes. ETCD_MONITOR_SEED repeats a walk.
+// TestSoakRequests does it for ten minutes.
 func TestSoakRequests(t *testing.T) {
-	how := os.Getenv("ETCD_MONITOR_SOAK")
-	if how == "" {
-		t.Skip("takes ten minutes: make soak runs it")
-	}
-	length, err := time.ParseDuration(how)
-	if err != nil {
-		length = 10 * time.Minute
-	}
-	walkRoutes(t, length)
+	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
+	walkRoutes(t, func(int) bool { return time.Now().Before(end) })
 }
 
 // walkRoutes sends random paths, parameters, headers and bodies to every route. Each response
 // must arrive in time, match openapi.yaml, and report no internal error.
-func walkRoutes(t *testing.T, length time.Duration) {
+func walkRoutes(t *testing.T, more func(sent int) bool) {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("ETCD_MONITOR_SEED"); text != "" {
-		_, err := fmt.Sscan(text, &seed)
-		etcdtest.OK(t, err)
-	}
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := suite.Random(t)
 	const timeout = time.Second // of the API, and of a scrape
 	var all []route
 	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab")}, metrics: io.NopCloser(strings.NewReader(""))}, func(o *Options) {
@@ -54,9 +44,9 @@ func walkRoutes(t *testing.T, length time.Duration) {
 		all = newAPI(*o).routes()
 	})
 	codes, sent := map[int]int{}, 0
-	for end := time.Now().Add(length); time.Now().Before(end) || sent < len(all); sent++ {
+	for ; more(sent) || sent < len(all); sent++ {
 		r := randomRequest(t, random, all[sent%len(all)].pattern)
-		what := fmt.Sprintf("seed %d, request %d: %s %s %v", seed, sent, r.Method, r.URL, r.Header)
+		what := fmt.Sprintf("request %d: %s %s %v", sent, r.Method, r.URL, r.Header)
 		if strings.HasSuffix(r.URL.Path, "/live") || strings.HasSuffix(r.URL.Path, "/stream") { // they end only when the client disconnects
 			ctx, cancel := context.WithTimeout(r.Context(), 10*time.Millisecond)
 			defer cancel()

@@ -20,6 +20,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // browser is a tab of a real Chromium. Errors in its console fail the test.
@@ -32,6 +33,8 @@ type browser struct {
 // expected do not fail the test.
 func openBrowser(t *testing.T, expected ...string) *browser {
 	t.Helper()
+	suite.Starts(t, "Chromium")
+
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Skip("*** NO CHROMIUM on PATH (apt-get install chromium): the pages are not tested ***")
@@ -155,7 +158,7 @@ func (b *browser) picture(name string, height ...int) {
 	path := filepath.Join(out, name+".png")
 	etcdtest.OK(b.t, os.WriteFile(path, shot, 0o644))    //nolint:gosec // a document
 	if _, err := exec.LookPath("pngquant"); err == nil { // a third of the size
-		etcdtest.OK(b.t, exec.CommandContext(b.t.Context(), "pngquant", "--force", "--ext", ".png", path).Run())
+		etcdtest.OK(b.t, suite.Command(b.t, "pngquant", "--force", "--ext", ".png", path).Run())
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // releases are those of etcd that are supported. The last one is linked into the test binary.
@@ -19,9 +20,6 @@ var releases = []string{"3.4", "3.5", "3.6", "3.7"}
 
 // TestCatalogue runs each fault of the catalogue that names a release for it.
 func TestCatalogue(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
 	t.Parallel()
 
 	binary := build(t)
@@ -38,9 +36,7 @@ func TestCatalogue(t *testing.T) {
 // TestSoakCatalogue runs every fault on every release, one at a time. ETCD_MONITOR_JUDGED names
 // another binary of etcd-monitor to judge, such as one from before a fault was fixed.
 func TestSoakCatalogue(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes half an hour: run make soak")
-	}
+	suite.Soak(t, "takes half an hour")
 	binary := judged(t)
 
 	for _, release := range releases {
@@ -88,7 +84,7 @@ func etcdBinary(t *testing.T, release string) string {
 	if release == releases[len(releases)-1] {
 		return ""
 	}
-	return etcdtest.Binary(t, release)
+	return etcdtest.OtherRelease(t, release)
 }
 
 func (r *trial) ok(err error) {
@@ -157,7 +153,7 @@ func (r *trial) fails(when string, reasons []string, blind ...string) {
 
 // ctl runs a command of etcd-monitor ctl on the cluster.
 func (r *trial) ctl(args ...string) (string, error) {
-	out, err := exec.CommandContext(r.t.Context(), r.binary, slices.Concat([]string{"ctl"}, args, r.diagnose[:1])...).CombinedOutput()
+	out, err := suite.Command(r.t, r.binary, slices.Concat([]string{"ctl"}, args, r.diagnose[:1])...).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("ctl %s: %w\n%s", strings.Join(args, " "), err, out)
 	}

@@ -2,7 +2,6 @@ package app
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDelivery breaks real clusters and waits for the correct notifications on each channel,
@@ -23,9 +23,7 @@ func TestDelivery(t *testing.T) {
 // TestSoakAlerting is the same with the unmodified rules, and checks the documented times;
 // make soak runs it.
 func TestSoakAlerting(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes half an hour: make soak runs it, make test runs TestDelivery")
-	}
+	suite.Soak(t, "takes half an hour")
 	breakAndMend(t, real)
 }
 
@@ -164,9 +162,7 @@ func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fau
 // TestSoakQuiet runs the unmodified rules for a healthy cluster, idle for half an hour and
 // under load for ten minutes. Only the dead-man's switch may fire, and no remedy is proposed.
 func TestSoakQuiet(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes forty minutes: make soak runs it, make test runs TestDelivery")
-	}
+	suite.Soak(t, "takes forty minutes")
 	c := etcdtest.New(t, etcdtest.Options{Fsync: true})
 	a := startAlerting(t, real, map[string]*etcdtest.Cluster{"quiet": c})
 	a.quiet(30 * time.Minute)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // fault is an entry of the catalogue.
@@ -91,7 +92,7 @@ var (
 func noFault(r *trial) {
 	p := r.withRules()
 	others := `alertname!="EtcdMonitorWatchdog"`
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
+	if os.Getenv(suite.Soaking) == "" {
 		others += `,type!="high_latency"` // other tests use the machine, and make etcd slow indeed
 	}
 	if r.release == "3.4" {

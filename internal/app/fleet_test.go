@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A fleet of 34 clusters of three members.
@@ -135,7 +135,7 @@ func TestFleet(t *testing.T) {
 	complete(fleetMembers - 6)
 
 	_, exposition, _ := s.get("/metrics")
-	check := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "metrics")
+	check := suite.Command(t, buildtest.Tool(t, "promtool"), "check", "metrics")
 	check.Stdin = strings.NewReader(exposition)
 	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)

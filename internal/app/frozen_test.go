@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSoakFrozen tests 200 scrapes per second while one member is frozen, and two: all are
 // answered in time, and the memory that waiting scrapes take levels off.
 func TestSoakFrozen(t *testing.T) {
-	length := min(soakLength(t), time.Minute)
+	length := min(suite.SoakFor(t, time.Minute), time.Minute)
 	const rate, timeout = 200, 10 * time.Second
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	p := run(t, judged(t), "--endpoints="+strings.Join(e.Endpoints(), ","))
@@ -52,7 +53,7 @@ func TestSoakFrozen(t *testing.T) {
 // TestSoakLeaderCutOff tests 20 scrapes per second while the leader is cut off from the others,
 // which takes the longest to find out: all are answered in time, however busy the machine is.
 func TestSoakLeaderCutOff(t *testing.T) {
-	length := min(soakLength(t), 2*time.Minute)
+	length := min(suite.SoakFor(t, 2*time.Minute), 2*time.Minute)
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error", Proxied: true})
 	p := run(t, build(t), "--endpoints="+strings.Join(e.Endpoints(), ","))
 	leader, err := e.WaitLeader(t.Context())

@@ -3,7 +3,6 @@ package app
 import (
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSoakLargeFleet prints the resource usage of one exporter for 334 clusters of three
@@ -25,7 +25,7 @@ import (
 // ETCD_MONITOR_JUDGED names another binary to measure, and ETCD_MONITOR_BINARIES several, separated
 // like the directories in PATH. ETCD_MONITOR_FLEET overrides the number of clusters.
 func TestSoakLargeFleet(t *testing.T) {
-	length, clusters := soakLength(t), 334
+	length, clusters := suite.SoakFor(t, 10*time.Minute), 334
 	if n, err := strconv.Atoi(os.Getenv("ETCD_MONITOR_FLEET")); err == nil {
 		clusters = n
 	}
@@ -83,11 +83,12 @@ func pastHours(t *testing.T) (url string, queries *atomic.Int64) {
 		}
 		return fmt.Sprintf(`{"status":"success","data":{"resultType":%q,"result":[%s]}}`, kind, strings.Join(all, ","))
 	}
+	random := suite.Random(t)
 	answers := map[string]string{"member_info": answer("vector", 3, `"value":[0,"1"]`)}
 	for metric, most := range map[string]float64{"size_bytes": 0, "in_use_bytes": 1e8, "lag_entries": 3, "rtt_seconds": 0.005, "fsync": 0.005} {
 		var points []string
 		for i := range int64(1000) {
-			points = append(points, fmt.Sprintf(`[%d,"%.6f"]`, time.Now().Unix()-10*(1000-i), most*rand.Float64()))
+			points = append(points, fmt.Sprintf(`[%d,"%.6f"]`, time.Now().Unix()-10*(1000-i), most*random.Float64()))
 		}
 		answers[metric] = answer("matrix", 3, `"values":[`+strings.Join(points, ",")+"]")
 	}

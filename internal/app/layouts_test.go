@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // The settings with which Prometheus stores histograms. Only the probes have an exponential
@@ -70,9 +71,7 @@ func (s *stage) askHistory(t *testing.T, began time.Time) {
 // TestSoakDashboardsInOtherLayouts runs every panel and every rule on real servers, with each way
 // to store histograms, at the shortest and the longest scrape interval.
 func TestSoakDashboardsInOtherLayouts(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes a quarter of an hour: make soak")
-	}
+	suite.Soak(t, "takes a quarter of an hour")
 	began := time.Now()
 	s := newStage(t, 5*time.Second, [3]string{prodName, fullName, goneName})
 
@@ -143,9 +142,7 @@ func rulesWork(t *testing.T, url string) {
 // TestSoakVictoriaMetrics lets VictoriaMetrics and vmalert watch the same faults as Prometheus.
 // They must record the same series and fire the same alerts.
 func TestSoakVictoriaMetrics(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("builds VictoriaMetrics, and takes minutes: make soak")
-	}
+	suite.Soak(t, "builds VictoriaMetrics, and takes minutes")
 	buildtest.Tool(t, "victoria-metrics") // before the stage, whose alerts would get a head start
 	buildtest.Tool(t, "vmalert")
 

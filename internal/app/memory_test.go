@@ -10,20 +10,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-// soakLength is ten minutes, unless ETCD_MONITOR_SOAK overrides it.
-func soakLength(t *testing.T) time.Duration {
-	t.Helper()
-	how := os.Getenv("ETCD_MONITOR_SOAK")
-	if how == "" {
-		t.Skip("takes ten minutes: make soak runs it")
-	}
-	if d, err := time.ParseDuration(how); err == nil {
-		return d
-	}
-	return 10 * time.Minute
-}
 
 // judged returns the binary that ETCD_MONITOR_JUDGED names, or else builds one.
 func judged(t *testing.T) string {
@@ -107,7 +95,7 @@ func none() time.Duration { return 0 }
 // clusters of three fakes, with default settings and with fewer features. Every exporter of real
 // members has its own cluster. ETCD_MONITOR_JUDGED names another binary to measure.
 func TestSoakMemory(t *testing.T) {
-	length := soakLength(t)
+	length := suite.SoakFor(t, 10*time.Minute)
 	binary := judged(t)
 	plain, secured := fakeFleet(t, fleetClusters), fakeFleet(t, fleetClusters)
 	fleets := map[bool]string{false: fleetFile(t, plain), true: securedFile(t, secured)}

@@ -3,7 +3,6 @@ package app
 import (
 	"encoding/json"
 	"maps"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // judge compares what etcd-monitor says about a cluster with what a plain client finds.
@@ -118,7 +118,7 @@ func (j *judge) pageFace() face {
 // diagnoseFace counts the exit code 0 as healthy, because scripts do.
 func (j *judge) diagnoseFace() face {
 	j.t.Helper()
-	out, failed := exec.CommandContext(j.t.Context(), j.binary, append([]string{"diagnose", "--format=json", "--duration=2s"}, j.diagnose...)...).Output()
+	out, failed := suite.Command(j.t, j.binary, append([]string{"diagnose", "--format=json", "--duration=2s"}, j.diagnose...)...).Output()
 	var report struct{ Clusters []verdict }
 	if err := json.Unmarshal(out, &report); err != nil || len(report.Clusters) != 1 || report.Clusters[0].Health == "" {
 		j.t.Fatalf("diagnose has no verdict: %v, %v\n%s", failed, err, out)

@@ -3,7 +3,6 @@ package app
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // screen is how much of a page a picture in docs/ shows, in pixels.
@@ -178,7 +178,7 @@ func (b *browser) light() {
 // accessible checks the page with axe-core for accessibility problems.
 func (b *browser) accessible(what string) {
 	b.t.Helper()
-	path, err := exec.CommandContext(b.t.Context(), "../../tools/axe.sh").Output()
+	path, err := suite.Command(b.t, "../../tools/axe.sh").Output()
 	if err != nil {
 		b.t.Logf("*** NO AXE-CORE: the accessibility of %s is not tested: %v ***", what, err)
 		return

@@ -3,12 +3,12 @@ package app
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDashboardPictures creates docs/dashboard-*.png from the stage, for make pictures. It tests
@@ -24,7 +24,7 @@ func TestDashboardPictures(t *testing.T) {
 	letPass(t, 20*time.Minute)
 	leader, err := s.prod.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
-	draw := exec.CommandContext(t.Context(), "go", "run", "../../tools/pictures", "-prometheus", s.prometheus.url,
+	draw := suite.Command(t, "go", "run", "../../tools/pictures", "-prometheus", s.prometheus.url,
 		"-scrape", s.scrape.String(), "-last", "1h", "-out", os.Getenv("ETCD_MONITOR_PICTURES"), "-var", "cluster:cluster="+name,
 		"-var", "member:cluster="+name, "-var", "member:member="+s.prod.Member(leader).Name(), "-var", "native:cluster=kube-etcd")
 	if text, err := draw.CombinedOutput(); err != nil {

@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // product is a running release binary.
@@ -24,8 +24,7 @@ type product struct {
 // build builds the binary as make build does, and installs it.
 func build(t testing.TB) string {
 	t.Helper()
-	binary := filepath.Join(t.TempDir(), "etcd-monitor")
-	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, binary))
+	binary := buildtest.Program(t, buildtest.Exporter)
 	// Programs are unpacked from an archive, in small pieces. Of a file that was written in large
 	// ones, the kernel maps up to twice as much.
 	from, err := os.Open(binary)
@@ -41,6 +40,8 @@ func build(t testing.TB) string {
 // run starts the binary, waits until it serves, and stops it with the test.
 func run(t testing.TB, binary string, flags ...string) product {
 	t.Helper()
+	suite.Starts(t, binary)
+
 	addr, err := freeport.Addr()
 	etcdtest.OK(t, err)
 	cmd := exec.Command(binary, append([]string{"--web.listen-address=" + addr, "--log.level=warn"}, flags...)...) //nolint:noctx // killed below

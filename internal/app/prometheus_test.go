@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // prometheus is a real server with one of the bundled examples.
@@ -56,7 +57,7 @@ func servePrometheus(t *testing.T, config string) *prometheus {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, buildtest.Tool(t, "promtool"), "check", "config", file).CombinedOutput(); err != nil {
 		t.Fatalf("promtool check config: %v\n%s", err, out)
 	}
 	listen := freeport.For(t)
@@ -136,7 +137,7 @@ func TestBundledScrapeConfigurations(t *testing.T) {
 	address := strings.TrimPrefix(s.url, "http://")
 
 	_, exposition, _ := s.get("/metrics")
-	check := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "check", "metrics")
+	check := suite.Command(t, buildtest.Tool(t, "promtool"), "check", "metrics")
 	check.Stdin = strings.NewReader(exposition)
 	if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)

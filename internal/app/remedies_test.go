@@ -21,7 +21,7 @@ func TestRemedies(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"}
 			if release != "" {
-				o.Binary = etcdtest.Binary(t, release)
+				o.Binary = etcdtest.OtherRelease(t, release)
 			}
 			e := etcdtest.New(t, o)
 			etcdtest.OK(t, e.Waste(t.Context(), 24))

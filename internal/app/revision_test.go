@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestRevisionAfterRestart restores a cluster while the exporter is down. The next exporter must
@@ -68,7 +68,7 @@ func TestRevisionInOneDiagnosis(t *testing.T) {
 		if when == "busy" {
 			defer e.Load(t, 4, 10)()
 		}
-		cmd := exec.CommandContext(t.Context(), binary, "diagnose", "--endpoints="+e.Endpoints()[0])
+		cmd := suite.Command(t, binary, "diagnose", "--endpoints="+e.Endpoints()[0])
 		out, err := cmd.CombinedOutput()
 		if cmd.ProcessState.ExitCode() != 4 || !strings.Contains(string(out), "Member m2 has other data") {
 			t.Errorf("%s: %v\n%s", when, err, out)

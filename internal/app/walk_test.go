@@ -6,8 +6,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestWalk breaks and repairs members at random. After each step, metrics, JSON, page and
@@ -24,31 +23,23 @@ import (
 // The oracle writes all the while, and must succeed if one of them says healthy.
 func TestWalk(t *testing.T) {
 	t.Parallel()
-	walk(t, 3, 8, uint64(time.Now().UnixNano()), time.Minute) // others use the machine, too
+	walk(t, 3, 8, time.Minute) // others use the machine, too
 }
 
-// TestSoakWalk takes 200 steps with three members, and with five. ETCD_MONITOR_SEED repeats one.
+// TestSoakWalk takes 200 steps with three members, and with five.
 func TestSoakWalk(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes an hour: run make soak")
-	}
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("ETCD_MONITOR_SEED"); text != "" {
-		if _, err := fmt.Sscan(text, &seed); err != nil {
-			t.Fatal(err)
-		}
-	}
+	suite.Soak(t, "takes an hour")
+
 	for _, members := range []int{3, 5} {
-		t.Run(fmt.Sprint(members), func(t *testing.T) { walk(t, members, 200, seed, 20*time.Second) })
+		t.Run(fmt.Sprint(members), func(t *testing.T) { walk(t, members, 200, 20*time.Second) })
 	}
 }
 
-func walk(t *testing.T, members, steps int, seed uint64, limit time.Duration) {
+func walk(t *testing.T, members, steps int, limit time.Duration) {
 	t.Helper()
-	t.Logf("seed %d", seed)
 	w := &walker{
 		t: t, e: etcdtest.New(t, etcdtest.Options{Members: members, Proxied: true, ClientProxied: true, LogLevel: "error"}),
-		random: rand.New(rand.NewPCG(seed, 0)), is: make([]condition, members), binary: build(t),
+		random: suite.Random(t), is: make([]condition, members), binary: build(t),
 	}
 	w.monitor = start(t, w.e.Endpoints())
 	w.judge = judge{
@@ -211,7 +202,7 @@ func (w *walker) differences(want truth) []string {
 		wrong = append(wrong, "in JSON, the quorum is "+quorum)
 	}
 	_, page, _ := w.monitor.get("/")
-	report, unhealthy := exec.CommandContext(w.t.Context(), w.binary, "diagnose", "--endpoints="+strings.Join(w.e.Endpoints(), ",")).Output()
+	report, unhealthy := suite.Command(w.t, w.binary, "diagnose", "--endpoints="+strings.Join(w.e.Endpoints(), ",")).Output()
 	if metricsFace(s).healthy || status.Healthy || strings.Contains(page, `class="verdict" data-state="healthy"`) || unhealthy == nil {
 		w.judge.observe()
 	}

@@ -1,24 +1,23 @@
 package app
 
 import (
-	"os"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestWatchingCostsNoProposal monitors a healthy, idle cluster for a minute with default settings.
 func TestWatchingCostsNoProposal(t *testing.T) {
+	suite.Long(t, "waits for a minute")
 	t.Parallel()
 	watchHealthy(t, time.Minute)
 }
 
 // TestSoakWatch is the same for ten minutes; make soak runs it.
 func TestSoakWatch(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes ten minutes: make soak runs it, make test watches for one minute")
-	}
+	suite.Soak(t, "takes ten minutes")
 	watchHealthy(t, 10*time.Minute)
 }
 

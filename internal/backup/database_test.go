@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // database returns a database as bbolt writes it, with the hash of a snapshot or without.
@@ -28,7 +29,7 @@ func database(t *testing.T, hash bool, buckets ...string) []byte {
 		t.Fatal(err)
 	}
 	defer func() { _ = db.Close() }()
-	random := rand.New(rand.NewPCG(1, 2))
+	random := suite.Random(t)
 	err = db.Update(func(tx *bolt.Tx) error {
 		for _, name := range buckets {
 			b, err := tx.CreateBucket([]byte(name))

@@ -151,7 +151,7 @@ func counted(s Size) Size {
 // compaction and defragmentation, with the oldest and the newest format.
 func TestCount(t *testing.T) {
 	t.Run("3.7", func(t *testing.T) { count(t, etcdtest.Options{Members: 1}) })
-	t.Run("3.4", func(t *testing.T) { count(t, etcdtest.Options{Members: 1, Binary: etcdtest.Binary(t, "3.4")}) })
+	t.Run("3.4", func(t *testing.T) { count(t, etcdtest.Options{Members: 1, Binary: etcdtest.OtherRelease(t, "3.4")}) })
 }
 
 func count(t *testing.T, o etcdtest.Options) {

@@ -12,14 +12,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSoakDiff compares two databases of a million keys in less than 1 GB, and logs the time
 // beside that of a census. The worst case has no key in common, and lists all.
 func TestSoakDiff(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("writes 2 GiB: make soak runs it, make test runs TestDiffAgainstModel")
-	}
+	suite.Soak(t, "writes 2 GiB")
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the default, whatever GOGC is
 
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)

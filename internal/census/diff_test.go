@@ -21,6 +21,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func differOf(t *testing.T, backups ...DiffBackup) *Differ {
@@ -159,7 +160,7 @@ func modelDiff(before, after map[string]modelKey, prefix string) (list []KeyDiff
 // TestDiffAgainstModel compares every pair of backups of a random history, in both orders.
 func TestDiffAgainstModel(t *testing.T) {
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
-	backups := randomHistory(t, c, rand.New(rand.NewPCG(1, 2)))
+	backups := randomHistory(t, c, suite.Random(t))
 
 	seen := map[string]bool{}
 	for i, before := range backups {

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func (c *LiveCounter) put(key, value string) {
@@ -73,7 +73,7 @@ func TestLiveGroups(t *testing.T) {
 // tables are full.
 func TestLiveWithManyKeys(t *testing.T) {
 	c, exact := NewLiveCounter(), map[string]int64{}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := suite.Random(t)
 	const n = 5 * maxHotKeys
 	for i := range n {
 		key, value := fmt.Sprintf("/jobs/%d/state", r.IntN(n)), ""

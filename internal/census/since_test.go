@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // reread returns a census as --since reads it.
@@ -73,7 +74,8 @@ func exact(t *testing.T, was, is values, match func(key string) bool) (s Size) {
 // that changed is left out.
 func TestSinceAgainstExactCounts(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(500) {
+	first := suite.Seed(t)
+	for seed := first; seed < first+500; seed++ {
 		r := rand.New(rand.NewPCG(seed, 0))
 		w := world{values{}, map[string][3]string{}}
 		w.change(r)

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSoakCount multiplies a backup to a million keys and then, with further revisions, to
@@ -26,9 +27,7 @@ import (
 // 500 MB of memory. ETCD_MONITOR_CENSUS_BACKUP is the backup, by default one of a small
 // cluster; ETCD_MONITOR_CENSUS_KEYS and ETCD_MONITOR_CENSUS_MIB make the result smaller.
 func TestSoakCount(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("writes 8 GiB: make soak runs it, make test runs TestCount")
-	}
+	suite.Soak(t, "writes 8 GiB")
 	number := func(variable string, def int) int {
 		n, err := strconv.Atoi(cmp.Or(os.Getenv(variable), strconv.Itoa(def)))
 		etcdtest.OK(t, err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // watchNotice calls a function when the command reports that its watch has begun.
@@ -115,9 +115,7 @@ func TestLiveCensusNeedsAllKeys(t *testing.T) {
 
 // TestSoakLiveCensus compares the counts under load with what etcd has acknowledged in the same revisions.
 func TestSoakLiveCensus(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("set ETCD_MONITOR_SOAK=1")
-	}
+	suite.Soak(t, "needs the whole machine")
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		for _, perRequest := range []int{1, 10} {
 			t.Run(fmt.Sprintf("%s/%d", release, perRequest), func(t *testing.T) {

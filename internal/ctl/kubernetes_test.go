@@ -3,7 +3,6 @@ package ctl
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // storedPod returns the pod p in the namespace a, as an API server stores it.
@@ -69,7 +69,7 @@ func TestKubernetesIsRecognisedAlike(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "a.db")
 		mustCtl(t, "snapshot save --no-proof --endpoints="+c.Member(0).ClientURL(), file)
 		if i%3 == 2 {
-			etcdtest.OK(t, exec.CommandContext(t.Context(), "gzip", file).Run())
+			etcdtest.OK(t, suite.Command(t, "gzip", file).Run())
 			file += ".gz"
 		}
 
@@ -93,7 +93,7 @@ func TestKubernetesIsRecognisedAlike(t *testing.T) {
 // Kubernetes.
 func TestKubernetesIsUnknown(t *testing.T) {
 	file := filepath.Join(savedBackup(t), "a.db")
-	etcdtest.OK(t, exec.CommandContext(t.Context(), "gzip", file).Run())
+	etcdtest.OK(t, suite.Command(t, "gzip", file).Run())
 
 	t.Setenv("TMPDIR", file+".gz/none")
 	code, out, errs := runArgs(t, "snapshot", "restore", file+".gz", "--initial-cluster=m=http://127.0.0.1:1")

@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // savedBackup saves a backup of a new cluster as a.db in a new directory, which it returns.
@@ -45,7 +45,7 @@ func TestBackupPackedLater(t *testing.T) {
 		etcdtest.OK(t, os.CopyFS(dir, os.DirFS(tested)))
 		finders := map[string]*backup.Finder{dir: {}, filepath.Join(dir, "*gz"): {}}
 		for _, s := range steps {
-			sh := exec.CommandContext(t.Context(), "sh", "-c", s.script, "sh", other)
+			sh := suite.Command(t, "sh", "-c", s.script, "sh", other)
 			sh.Dir = dir
 			if out, err := sh.CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v: %s", s.script, err, out)

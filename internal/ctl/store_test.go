@@ -25,6 +25,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // storeLab is a cluster with two backups of its own and one of another tool, as objects.
@@ -85,9 +86,7 @@ func isEmpty(t *testing.T, directory string) {
 
 // Each request of each command to an object store fails in every way.
 func TestSoakStoreFaults(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak")
-	}
+	suite.Soak(t, "takes minutes")
 	l := newStoreLab(t)
 	limit, unit := objectstore.StallLimit, minio.DefaultRetryUnit
 	defer func() { objectstore.StallLimit, minio.DefaultRetryUnit = limit, unit }()

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // fewTxnOps makes a run take many transactions, so that it can be disturbed between them.
@@ -27,18 +27,12 @@ const fewTxnOps = "--max-txn-ops=5"
 
 func TestUndeleteAgainstModel(t *testing.T) {
 	t.Parallel()
-	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 1, 6)
+	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 6)
 }
 
-// TestSoakUndelete takes its first seed from ETCD_MONITOR_SEED, or from the time.
+// TestSoakUndelete plays more rounds, with three members of every release.
 func TestSoakUndelete(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak runs it, make test runs TestUndeleteAgainstModel")
-	}
-	seed, err := strconv.ParseUint(os.Getenv("ETCD_MONITOR_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().Unix())
-	}
+	suite.Soak(t, "takes minutes")
 
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
@@ -46,13 +40,14 @@ func TestSoakUndelete(t *testing.T) {
 			if release != "3.7" { // That one is linked.
 				o.Binary = etcdtest.Binary(t, release)
 			}
-			walkUndelete(t, o, seed, 36)
+			walkUndelete(t, o, 36)
 		})
 	}
 }
 
 // walkUndelete plays a round for each seed, below a prefix of its own.
-func walkUndelete(t *testing.T, o etcdtest.Options, first, rounds uint64) {
+func walkUndelete(t *testing.T, o etcdtest.Options, rounds uint64) {
+	first := suite.Seed(t)
 	l := newUndeleteLab(t, o)
 	seen := map[string]int{}
 	for seed := first; seed < first+rounds && !t.Failed(); seed++ {

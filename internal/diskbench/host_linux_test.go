@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestMain also runs the child processes of the tests.
@@ -44,7 +45,7 @@ func TestMain(m *testing.M) {
 func TestNothingStaysAfterKill(t *testing.T) {
 	for _, fileSystem := range []string{volumeOf(t.TempDir()).fileSystem, "zfs"} {
 		dir := t.TempDir()
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "hold", dir, fileSystem)
+		cmd := suite.Command(t, os.Args[0], "hold", dir, fileSystem)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		_, err := cmd.StdinPipe()
 		etcdtest.OK(t, err)
@@ -150,11 +151,11 @@ func TestSameDevice(t *testing.T) {
 // slowed runs a command whose calls of fdatasync are delayed, and decodes the JSON that it prints.
 func slowed(t *testing.T, delay string, result any, command ...string) {
 	t.Helper()
-	if err := exec.CommandContext(t.Context(), "strace", "-o", os.DevNull, "true").Run(); err != nil {
+	if err := suite.Command(t, "strace", "-o", os.DevNull, "true").Run(); err != nil {
 		t.Skipf("strace does not work here: %v", err)
 	}
 	args := []string{"-f", "--seccomp-bpf", "-o", os.DevNull, "-e", "trace=fdatasync", "-e", "inject=fdatasync:" + delay}
-	out, err := exec.CommandContext(t.Context(), "strace", append(args, command...)...).Output()
+	out, err := suite.Command(t, "strace", append(args, command...)...).Output()
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, json.Unmarshal(out, result))
 }
@@ -170,9 +171,7 @@ func TestKnownTime(t *testing.T) {
 
 // TestSoakAgreesWithFio runs both at the same time, so that other load affects them alike.
 func TestSoakAgreesWithFio(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes a minute: make soak runs it, make test runs TestKnownTime")
-	}
+	suite.Soak(t, "takes a minute")
 	if _, err := exec.LookPath("fio"); err != nil {
 		t.Skip(err)
 	}

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestKeysFallOnEtcd(t *testing.T) {
@@ -21,9 +21,7 @@ func TestKeysFallOnEtcd(t *testing.T) {
 
 // TestSoakKeysFallOnReleases does the same with older releases.
 func TestSoakKeysFallOnReleases(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes a minute: run make soak")
-	}
+	suite.Soak(t, "takes a minute")
 	for _, release := range []string{"3.4", "3.5", "3.6"} {
 		t.Run(release, func(t *testing.T) { keysFallOnEtcd(t, etcdtest.Binary(t, release)) })
 	}

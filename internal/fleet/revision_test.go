@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // marked is a fleet of one cluster that makes rounds only when it is asked.
@@ -91,9 +91,7 @@ func TestRevisionOfEtcd(t *testing.T) {
 
 // TestSoakRevisionOfReleases does the same with older releases.
 func TestSoakRevisionOfReleases(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: run make soak")
-	}
+	suite.Soak(t, "takes minutes")
 	for _, release := range []string{"3.5", "3.6"} {
 		t.Run(release, func(t *testing.T) { revisionOfEtcd(t, etcdtest.Binary(t, release), false) })
 	}
@@ -185,9 +183,7 @@ func TestRevisionCostsNoRequests(t *testing.T) {
 // TestSoakRevisionCosts counts the reads of rounds that follow each other at once under load, which is
 // when Status is most likely to raise a false suspicion. A confirmation would make 18 or more.
 func TestSoakRevisionCosts(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("needs the whole machine: run make soak")
-	}
+	suite.Soak(t, "needs the whole machine")
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	stop := c.Load(t, 16, 10)
 	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
@@ -258,27 +254,20 @@ func TestRevisionMarkArrivesLate(t *testing.T) {
 
 func TestRevisionWalk(t *testing.T) {
 	t.Parallel()
-	revisionWalk(t, 4, uint64(time.Now().UnixNano()))
+	revisionWalk(t, 4)
 }
 
-// TestSoakRevision takes 200 steps, of which ETCD_MONITOR_SEED repeats a run.
+// TestSoakRevision takes 200 steps.
 func TestSoakRevision(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes ten minutes: run make soak")
-	}
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("ETCD_MONITOR_SEED"); text != "" {
-		_, err := fmt.Sscan(text, &seed)
-		etcdtest.OK(t, err)
-	}
-	revisionWalk(t, 200, seed)
+	suite.Soak(t, "takes ten minutes")
+	revisionWalk(t, 200)
 }
 
 // revisionWalk disturbs a cluster under load in ways that lose no data, while root and a user
 // without a role make rounds that overlap. Neither may find anything.
-func revisionWalk(t *testing.T, steps int, seed uint64) {
+func revisionWalk(t *testing.T, steps int) {
 	t.Helper()
-	t.Logf("seed %d", seed)
+	random := suite.Random(t)
 	c := etcdtest.New(t, etcdtest.Options{
 		Proxied: true, Fsync: true, LogLevel: "error", ExtraFlags: []string{"--bcrypt-cost=4"},
 		Auth: etcdtest.Auth{RootPassword: "root", Users: []etcdtest.User{{Name: "monitor", Password: "secret"}}},
@@ -305,7 +294,6 @@ func revisionWalk(t *testing.T, steps int, seed uint64) {
 		})
 	}
 
-	random := rand.New(rand.NewPCG(seed, 0))
 	for step := range steps {
 		did := disturb(t, c, random)
 		for _, m := range fleets {

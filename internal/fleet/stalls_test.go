@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // stallRig is a fleet that monitors real members.
@@ -201,16 +201,20 @@ func TestSlowMemberIsNotDown(t *testing.T) {
 	etcdtest.OK(t, r.leader.SlowDisk(0))
 }
 
+// TestSoakSlowMemberIsNotDown does the same with the leader of three members, under load.
 func TestSoakSlowMemberIsNotDown(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes long: make soak runs it")
-	}
+	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)
 	defer r.c.Load(t, 8, 1024)()
 	etcdtest.OK(t, r.leader.SlowDisk(500*time.Millisecond))
 
+	// Only a round in which Status was late could have called the member down.
+	const enough = 5
 	rounds, late := 0, 0
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); rounds++ {
+	for began := time.Now(); time.Since(began) < time.Minute || late < enough; rounds++ {
+		if time.Since(began) > 5*time.Minute {
+			t.Fatalf("Status was late in only %d of %d rounds, want %d", late, rounds, enough)
+		}
 		if r.neverDown(r.leader) {
 			late++
 		}
@@ -220,9 +224,7 @@ func TestSoakSlowMemberIsNotDown(t *testing.T) {
 }
 
 func TestSoakQuietClusterNeverStalls(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes long: make soak runs it")
-	}
+	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)
 	client := r.c.Client(t)
 	for end := time.Now().Add(30 * time.Minute); time.Now().Before(end) && background.Sleep(t.Context(), time.Second); {

@@ -42,7 +42,7 @@ func TestOneConnection(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}}
 			if release != "" {
-				o.Binary = etcdtest.Binary(t, release)
+				o.Binary = etcdtest.OtherRelease(t, release)
 			}
 			c := etcdtest.New(t, o)
 			pair := c.ClientCert()

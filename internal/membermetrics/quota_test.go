@@ -25,7 +25,7 @@ func TestQuotaOfReleases(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{QuotaBytes: quota}
 			if r.version != "" {
-				o.Binary = etcdtest.Binary(t, r.version)
+				o.Binary = etcdtest.OtherRelease(t, r.version)
 			}
 			c := monitor(t, etcdtest.New(t, o).Endpoints())
 			members := c.observe(t).Members

@@ -40,7 +40,7 @@ func (r release) binaries(t *testing.T) []string {
 	paths := make([]string, len(r.versions))
 	for i, version := range r.versions {
 		if version != "" {
-			paths[i] = etcdtest.Binary(t, version)
+			paths[i] = etcdtest.OtherRelease(t, version)
 		}
 	}
 	return paths

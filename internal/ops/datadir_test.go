@@ -137,7 +137,7 @@ func TestOlderLogOfEtcd(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1}
 			if release != "3.7" {
-				o.Binary = etcdtest.Binary(t, release)
+				o.Binary = etcdtest.OtherRelease(t, release)
 			}
 			c := etcdtest.New(t, o)
 			m := c.Member(0)

@@ -189,7 +189,7 @@ func TestReplaceMember(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 5}
 			if release != "3.7" {
-				o.Binary = etcdtest.Binary(t, release)
+				o.Binary = etcdtest.OtherRelease(t, release)
 			}
 			c := etcdtest.New(t, o)
 			ours := open(t, c, "alice")

@@ -58,7 +58,7 @@ func TestNotesAtTheQuota(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1, QuotaBytes: smallQuota}
 			if release != "3.7" {
-				o.Binary = etcdtest.Binary(t, release)
+				o.Binary = etcdtest.OtherRelease(t, release)
 			}
 			e := etcdtest.New(t, o)
 			client := e.Client(t)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // number returns the value of an environment variable, or def.
@@ -35,9 +36,7 @@ func number(t testing.TB, variable string, def int) int {
 // ETCD_MONITOR_DEFRAGS and ETCD_MONITOR_DEFRAG_MIB make it smaller,
 // ETCD_MONITOR_RELEASES selects releases.
 func TestSoakDefragment(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes an hour: make soak runs it, make test runs TestRealCluster")
-	}
+	suite.Soak(t, "takes an hour")
 	releases := []string{"3.4", "3.5", "3.6", "3.7"}
 	if only := os.Getenv("ETCD_MONITOR_RELEASES"); only != "" {
 		releases = strings.Split(only, ",")
@@ -62,7 +61,8 @@ func soak(t *testing.T, c *etcdtest.Cluster, wanted int) {
 	var mu sync.Mutex // guards done
 	done := 0
 	var all sync.WaitGroup
-	for _, by := range []string{"alice", "bob"} { // two operators who are not aware of each other
+	for i, by := range []string{"alice", "bob"} { // two operators who are not aware of each other
+		random := rand.New(rand.NewPCG(suite.Seed(t), uint64(i+1)))
 		all.Go(func() {
 			ours := open(t, c, by)
 			ours.opts.Timeouts.Settle = time.Minute
@@ -72,7 +72,7 @@ func soak(t *testing.T, c *etcdtest.Cluster, wanted int) {
 				done += n
 				end := done >= wanted || t.Failed()
 				mu.Unlock()
-				if end || !background.Sleep(t.Context(), time.Duration(rand.IntN(1000))*time.Millisecond) {
+				if end || !background.Sleep(t.Context(), time.Duration(random.IntN(1000))*time.Millisecond) {
 					return
 				}
 			}
@@ -163,14 +163,15 @@ func disturb(t *testing.T, c *etcdtest.Cluster) func() []etcdtest.Trouble {
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	var list []etcdtest.Trouble
+	random := suite.Random(t)
 	all.Go(func() {
-		for background.Sleep(ctx, time.Duration(5+rand.IntN(15))*time.Second) {
-			i := rand.IntN(3)
+		for background.Sleep(ctx, time.Duration(5+random.IntN(15))*time.Second) {
+			i := random.IntN(3)
 			m := c.Member(i)
 			s := etcdtest.Trouble{Member: m.Name(), From: time.Now()}
-			lasting := time.Duration(1+rand.IntN(8)) * time.Second
+			lasting := time.Duration(1+random.IntN(8)) * time.Second
 			var err error
-			switch rand.IntN(3) {
+			switch random.IntN(3) {
 			case 0:
 				err = m.Kill()
 				time.Sleep(lasting)
@@ -221,9 +222,7 @@ func restart(t *testing.T, c *etcdtest.Cluster, m *etcdtest.Member) error {
 // or faster disks, there is hardly a difference. Clients of a single member wait until it is
 // defragmented, either way.
 func TestSoakClientsWait(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes measurements: make soak runs it")
-	}
+	suite.Soak(t, "takes measurements")
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 4 << 30})
 	ours := open(t, c, "alice")
 	_, err := ours.Observe(t.Context())

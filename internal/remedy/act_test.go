@@ -240,7 +240,7 @@ func clusterOf(t *testing.T, release string, quota int64) *etcdtest.Cluster {
 	t.Helper()
 	o := etcdtest.Options{QuotaBytes: quota, LogLevel: "error"}
 	if release != "" {
-		o.Binary = etcdtest.Binary(t, release)
+		o.Binary = etcdtest.OtherRelease(t, release)
 	}
 	return etcdtest.New(t, o)
 }

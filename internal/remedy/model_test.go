@@ -3,13 +3,13 @@ package remedy
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestModel: the decision does what the manual says (model_manual_test.go) in random sequences
@@ -17,9 +17,7 @@ import (
 func TestModel(t *testing.T) { compareWithModel(t, 2000) }
 
 func TestSoakModel(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak")
-	}
+	suite.Soak(t, "takes minutes")
 	compareWithModel(t, 100_000)
 }
 
@@ -50,7 +48,8 @@ type modelCheck struct {
 func compareWithModel(t *testing.T, sequences uint64) {
 	t.Helper()
 	m := modelCheck{t: t, occurred: map[string]int{}, wrong: map[string]int{}}
-	for m.seed = range sequences {
+	first := suite.Seed(t)
+	for m.seed = first; m.seed < first+sequences; m.seed++ {
 		m.simWorld = newWorld(m.seed)
 		m.sequence()
 	}

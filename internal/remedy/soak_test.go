@@ -2,7 +2,6 @@ package remedy
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
@@ -16,25 +15,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSoakRemedies is a random walk over problems that policies mend, while members are killed and
 // a second exporter comes and goes. No acknowledged write may be lost, two members never stand
 // still at a time, every problem is mended in the end, and no lock is left. ETCD_MONITOR_REMEDIES
-// is the number of problems, and ETCD_MONITOR_SEED repeats a walk.
+// is the number of problems.
 func TestSoakRemedies(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes an hour: make soak runs it, make test runs TestAct")
-	}
+	suite.Soak(t, "takes an hour")
 	number := func(variable string, def int64) int64 {
 		if n, err := strconv.ParseInt(os.Getenv(variable), 10, 64); err == nil {
 			return n
 		}
 		return def
 	}
-	seed := number("ETCD_MONITOR_SEED", time.Now().UnixNano())
-	t.Logf("ETCD_MONITOR_SEED=%d", seed)
-	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	random := suite.Random(t)
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 48 << 20, LogLevel: "info"})
 	client := c.Client(t)
 	first := newExporter(t, c)

@@ -41,11 +41,12 @@ var layers = []struct {
 	{"Kubernetes operator", []string{"internal/operator"}},
 	{"cmd", []string{"cmd/etcd-monitor", "cmd/etcd-monitor-operator"}},
 	{"module root", []string{"."}},
+	{testSide, []string{"internal/testsupport/suite"}},
 	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle"}},
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident"}},
 	{"shared by test programs", []string{"tools/local"}},
-	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/pictures", "tools/mutate", "tools/testlog"}},
+	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/pictures", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards"}},
 	{"installation", []string{"deploy"}},              // tests only
 	{"the repository", []string{"internal/repotest"}}, // tests only

@@ -2,9 +2,10 @@ package store
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // rank95 returns the 95th percentile by nearest rank.
@@ -16,7 +17,7 @@ func rank95(values []uint64) uint64 {
 // In whatever order values are merged, the sum matches the values themselves
 // exactly, and their percentile approximately.
 func TestSums(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := suite.Random(t)
 	for name, next := range map[string]func() uint64{
 		"nothing changes": func() uint64 { return 8 << 30 },
 		"zeros and ones":  func() uint64 { return random.Uint64N(2) },

@@ -1,12 +1,12 @@
 package store
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestSamples(t *testing.T) {
@@ -71,7 +71,7 @@ func TestSamplesByMemberAndOperation(t *testing.T) {
 // The window keeps itself sorted. Its summary must equal that of a plain list of
 // the same samples.
 func TestWindowAgainstPlainList(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := suite.Random(t)
 	m := New(Options{Samples: 200})
 	type sample struct {
 		at   int

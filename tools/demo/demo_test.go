@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -40,8 +39,7 @@ func TestParse(t *testing.T) {
 // The whole system starts, executes commands and cleans up.
 func TestDemo(t *testing.T) {
 	tmp := t.TempDir()
-	exporter := filepath.Join(t.TempDir(), "etcd-monitor")
-	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, exporter))
+	exporter := buildtest.Program(t, buildtest.Exporter)
 	args := []string{"--root=../..", "--exporter=" + exporter}
 	for _, name := range []string{"prometheus", "alertmanager", "pushgateway"} {
 		args = append(args, "--"+name+"="+buildtest.Tool(t, name))

@@ -1,5 +1,5 @@
 // Package faults breaks real etcd clusters and checks the alerts: which ones
 // fire, after how long, and whether any fire that should not. It consists only
-// of tests. `make test` runs some of them; `make faults` runs all, and writes
+// of tests. `make test-all` runs some of them; `make faults` runs all, and writes
 // the results to docs/fault-matrix.md.
 package faults

@@ -16,10 +16,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// exporterBinary is built once for all tests.
+// exporterBinary is where buildExporter puts the exporter, once for all tests.
 var exporterBinary string
+
+var buildExporter = sync.OnceValue(func() error {
+	return buildtest.Compile(context.Background(), buildtest.Exporter, exporterBinary)
+})
 
 func TestMain(m *testing.M) {
 	etcdtest.Main()
@@ -36,9 +41,6 @@ func withExporter(m *testing.M) int {
 		_ = flag.Lookup("test.parallel").Value.Set("6")
 	}
 	exporterBinary = filepath.Join(dir, "etcd-monitor")
-	if err := buildtest.Compile(context.Background(), buildtest.Exporter, exporterBinary); err != nil {
-		panic(err)
-	}
 	return m.Run()
 }
 
@@ -68,6 +70,9 @@ func (e *exporter) kill() error {
 // startExporter runs etcd-monitor on a free port with the given flags.
 func startExporter(t testing.TB, flags ...string) *exporter {
 	t.Helper()
+	suite.Starts(t, "etcd-monitor")
+	etcdtest.OK(t, buildExporter())
+
 	e := &exporter{address: freeport.For(t)}
 	args := append([]string{"--web.listen-address=" + e.address, "--metrics-interval=" + interval.String(), "--log.level=warn"}, flags...)
 	e.cmd = exec.Command(exporterBinary, args...) //nolint:noctx // killed below

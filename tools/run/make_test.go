@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // interruptible replaces this program. It exits with 0 on Ctrl-C.
@@ -47,7 +48,7 @@ func TestMakeRunEndsQuietly(t *testing.T) {
 	write(t, filepath.Join(dir, "cmd/etcd-monitor/main.go"), "package main\n\nfunc main() {}\n")
 
 	out := &screen{}
-	cmd := exec.CommandContext(t.Context(), "make", "run", "BUILD=go build")
+	cmd := suite.Command(t, "make", "run", "BUILD=go build")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	etcdtest.OK(t, cmd.Start())

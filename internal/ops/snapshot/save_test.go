@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Environment variables that make the test binary take one backup after the
@@ -283,7 +284,7 @@ func killed(t *testing.T, endpoints []string) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "east.db")
 	for i := range 12 {
-		cmd := exec.CommandContext(t.Context(), os.Args[0])
+		cmd := suite.Command(t, os.Args[0])
 		cmd.Env = append(os.Environ(), saveTo+"="+file, saveFrom+"="+strings.Join(endpoints, ","))
 		out := &bytes.Buffer{}
 		cmd.Stdout = out

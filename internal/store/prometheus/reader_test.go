@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // past returns the metrics of a cluster from two exporters over two hours, with a
@@ -65,7 +66,7 @@ func TestPast(t *testing.T) {
 	if err := os.WriteFile(text, []byte(past(from)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), buildtest.Tool(t, "promtool"), "tsdb", "create-blocks-from", "openmetrics", text, dir+"/data").CombinedOutput(); err != nil {
+	if out, err := suite.Command(t, buildtest.Tool(t, "promtool"), "tsdb", "create-blocks-from", "openmetrics", text, dir+"/data").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if err := os.WriteFile(dir+"/prometheus.yml", nil, 0o600); err != nil {

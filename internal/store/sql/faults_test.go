@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -18,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // keepUntilKilled writes to a file or, as PORT/NAME, to a database as fast as it can. It
@@ -55,16 +54,12 @@ func keepUntilKilled(where, first string) {
 	}
 }
 
-// TestKilled kills a process that is writing to a file, twenty times (four with
-// -short). Everything that was confirmed as written must be there.
+// TestKilled kills a process that is writing to a file, twenty times. Everything that was
+// confirmed as written must be there.
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
-	runs := int64(20)
-	if testing.Short() {
-		runs = 4
-	}
-	h := killed(t, path, settings(path, nil), runs)
+	h := killed(t, path, settings(path, nil), 20)
 	if state, err := column[string](t.Context(), h.db, `PRAGMA integrity_check`); err != nil || len(state) != 1 || state[0] != "ok" {
 		t.Errorf("the file is damaged: %v %v", state, err)
 	}
@@ -82,18 +77,18 @@ func TestKilledThroughPgBouncer(t *testing.T) {
 // they have confirmed.
 func killed(t *testing.T, where string, c config.Storage, runs int64) *History {
 	t.Helper()
-	acknowledged := map[string]bool{}
+	random, acknowledged := suite.Random(t), map[string]bool{}
 	const most = 500 // points per process, so that all of them fit into the two days for which points are kept
 	first := time.Now().Unix()/10 - 20*most
 	for run := range runs {
-		cmd := exec.CommandContext(t.Context(), os.Args[0])
+		cmd := suite.Command(t, os.Args[0])
 		cmd.Env = append(os.Environ(), "ETCD_MONITOR_KILLED="+where, fmt.Sprint("ETCD_MONITOR_KILLED_FROM=", first+run*most))
 		cmd.Stderr = logged{t}
 		out, err := cmd.StdoutPipe()
 		ok(t, err)
 		ok(t, cmd.Start())
 		lines := bufio.NewScanner(out)
-		for left := 5 + rand.IntN(40); lines.Scan(); left-- {
+		for left := 5 + random.IntN(40); lines.Scan(); left-- {
 			if strings.HasPrefix(lines.Text(), "error") {
 				t.Fatal(lines.Text())
 			}

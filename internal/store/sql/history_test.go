@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const interval = 10 * time.Second
@@ -59,7 +59,7 @@ func TestSumsAreRight(t *testing.T) {
 	t.Parallel()
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		t.Parallel()
-		random := rand.New(rand.NewPCG(3, 4))
+		random := suite.Random(t)
 		now := time.Now().Truncate(24 * time.Hour).Add(7*time.Hour + 11*time.Minute)
 		from := now.Add(-30 * time.Hour)
 		pair := []*History{open(t, c), open(t, c)}

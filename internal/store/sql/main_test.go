@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -130,6 +131,8 @@ func (s *postgresServer) config(database string) *config.PostgreSQL {
 // database creates a new database.
 func (s *postgresServer) database(t testing.TB) *config.PostgreSQL {
 	t.Helper()
+	suite.Starts(t, "PostgreSQL")
+
 	s.once.Do(func() { s.err = s.begin() })
 	if s.err != nil {
 		if s.err.Error() == noPostgres {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const noPgBouncer = "*** NO PGBOUNCER (apt-get install pgbouncer): history through a connection pooler is not tested ***"
@@ -20,6 +21,8 @@ const noPgBouncer = "*** NO PGBOUNCER (apt-get install pgbouncer): history throu
 // transaction runs in any of two sessions, so nothing may rely on the previous one.
 func pooled(t *testing.T) *config.PostgreSQL {
 	t.Helper()
+	suite.Starts(t, "PgBouncer")
+
 	program, err := exec.LookPath("pgbouncer")
 	if err != nil {
 		if program = "/usr/sbin/pgbouncer"; exec.Command(program, "--version").Run() != nil { // not in the PATH of all users

@@ -6,21 +6,17 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-func soaking(t *testing.T) {
-	t.Helper()
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" {
-		t.Skip("takes minutes: make soak runs it")
-	}
-}
 
 // busyPoint returns a typical point of a cluster of three members under load.
 func busyPoint(at time.Time, random *rand.Rand) store.Point {
@@ -38,13 +34,37 @@ func busyPoint(at time.Time, random *rand.Rand) store.Point {
 	return p
 }
 
-// TestSoakSize prints how much space a day of one cluster takes at each
-// resolution.
+// documentedSizes returns the bytes of a day at each resolution, as docs/performance.md gives
+// them for a database.
+func documentedSizes(t *testing.T, h *History) []float64 {
+	t.Helper()
+	manual, err := os.ReadFile("../../../docs/performance.md")
+	ok(t, err)
+
+	var sizes []float64
+	row := regexp.MustCompile(`(?m)^\| (?:each measurement|summaries of \w+) \| (\S+) (kB|MB) \| (\S+) (kB|MB) \|$`)
+	for _, cells := range row.FindAllStringSubmatch(string(manual), -1) {
+		figure, unit := cells[1], cells[2]
+		if h.engine.name() != "sqlite" {
+			figure, unit = cells[3], cells[4]
+		}
+		n, err := strconv.ParseFloat(figure, 64)
+		ok(t, err)
+		sizes = append(sizes, n*map[string]float64{"kB": 1e3, "MB": 1e6}[unit])
+	}
+
+	if len(sizes) != 3 {
+		t.Fatalf("the manual has the sizes of %d resolutions, want 3", len(sizes))
+	}
+	return sizes
+}
+
+// TestSoakSize: a day of one cluster takes the space that the manual says, at each resolution.
 func TestSoakSize(t *testing.T) {
-	soaking(t)
+	suite.Soak(t, "takes minutes")
 	onEachDatabase(t, func(t *testing.T, c config.Storage) {
 		h := open(t, c)
-		random := rand.New(rand.NewPCG(5, 6))
+		random := suite.Random(t)
 		day := time.Now().Truncate(24 * time.Hour).Add(-24 * time.Hour)
 		sizes := []int64{size(t, h)}
 		for at := day; at.Before(day.Add(24 * time.Hour)); at = at.Add(interval) {
@@ -60,10 +80,17 @@ func TestSoakSize(t *testing.T) {
 			}
 			sizes = append(sizes, size(t, h))
 		}
+
+		documented := documentedSizes(t, h)
 		for i, l := range h.levels {
 			rows := number(t, h.db, `SELECT count(*) FROM `+l.table)
 			bytes := sizes[i+1] - sizes[i]
 			t.Logf("%-16s %6d rows, %8d bytes a day and cluster, %4d a row", l.table, rows, bytes, bytes/rows)
+
+			// Tables grow by whole pages, so the few rows of a day's summary have no size of their own.
+			if i < len(documented) && math.Abs(float64(bytes)-documented[i]) > documented[i]/4 {
+				t.Errorf("%s takes %d bytes a day, and the manual says %.0f", l.table, bytes, documented[i])
+			}
 		}
 	})
 }
@@ -92,8 +119,8 @@ var questions = []struct {
 	{"every hour of 90 days", 90 * 24 * time.Hour, time.Hour},
 }
 
-// timed calls ask for thirty clusters, and prints how long that takes. The fastest
-// call must take less than 200 ms.
+// timed calls ask for thirty clusters, and prints how long that takes. Each call must return
+// rows. Nine of ten must take less than 200 ms: the machine may hold up a few.
 func timed(t *testing.T, name string, ask func(cluster string) (rows int)) {
 	t.Helper()
 	var took []time.Duration
@@ -102,23 +129,26 @@ func timed(t *testing.T, name string, ask func(cluster string) (rows int)) {
 		began := time.Now()
 		rows = ask(fmt.Sprint("cluster", i*3))
 		took = append(took, time.Since(began))
+		if rows == 0 {
+			t.Fatalf("%s: nothing was found for cluster%d", name, i*3)
+		}
 	}
 	cpu = (cpuTime() - cpu) / 30
 	slices.Sort(took)
 	t.Logf("%-22s %6d rows: fastest of 30 %v, median %v, slowest %v; %v of our CPU", name, rows,
 		took[0].Round(100*time.Microsecond), took[15].Round(100*time.Microsecond), took[29].Round(100*time.Microsecond), cpu.Round(100*time.Microsecond))
-	if took[0] > 200*time.Millisecond { // slower ones may be due to a busy machine
-		t.Errorf("%s takes %v", name, took[0])
+	if p90 := took[26]; p90 > 200*time.Millisecond {
+		t.Errorf("%s: one call in ten takes more than %v", name, p90)
 	}
 }
 
 // TestSoakYear reads the last year of a hundred clusters. Responses must take less
 // than 200 ms.
 func TestSoakYear(t *testing.T) {
-	soaking(t)
+	suite.Soak(t, "takes minutes")
 	t.Run("memory", func(t *testing.T) {
 		now := time.Now().Truncate(time.Hour)
-		random := rand.New(rand.NewPCG(7, 8))
+		random := suite.Random(t)
 		clusters := map[string]*store.Memory{}
 		for i := range 100 {
 			var hours []store.Point
@@ -138,7 +168,7 @@ func TestSoakYear(t *testing.T) {
 		h := open(t, c)
 		const clusters = 100
 		now := time.Now().Truncate(time.Hour)
-		random := rand.New(rand.NewPCG(7, 8))
+		random := suite.Random(t)
 		for i := range clusters {
 			h.Point(fmt.Sprint("cluster", i), map[cluster.ID]string{}, interval, busyPoint(now, random))
 		}

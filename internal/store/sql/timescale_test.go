@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const noTimescale = "*** NO TIMESCALEDB to be had by npm: history in TimescaleDB is not tested ***"
@@ -21,10 +22,10 @@ const noTimescale = "*** NO TIMESCALEDB to be had by npm: history in TimescaleDB
 // timescale starts a TimescaleDB server that is stopped at the end of the test.
 func timescale(t *testing.T) config.Storage {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("takes half a minute")
-	}
-	install := exec.CommandContext(t.Context(), "../../../tools/timescale.sh")
+	suite.Starts(t, "TimescaleDB")
+	suite.Long(t, "repeats on TimescaleDB what is tested on PostgreSQL")
+
+	install := suite.Command(t, "../../../tools/timescale.sh")
 	install.Stderr = logged{t}
 	script, err := install.Output()
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Alertmanager is a daemon that runs until the test ends.
@@ -26,6 +27,8 @@ type Alertmanager struct {
 // Run starts an Alertmanager binary with a configuration file.
 func Run(t testing.TB, binary, file string, args ...string) *Alertmanager {
 	t.Helper()
+	suite.Starts(t, "Alertmanager")
+
 	address := freeport.For(t)
 	a := &Alertmanager{URL: "http://" + address, t: t}
 	// Not bound to the test's context: Cleanup shuts it down cleanly.

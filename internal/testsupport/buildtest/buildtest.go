@@ -10,9 +10,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// Exporter is the package of etcd-monitor, for [Compile].
+// Exporter is the package of etcd-monitor, for [Compile] and [Program].
 const Exporter = "github.com/etcd-monitor/etcd-monitor/cmd/etcd-monitor"
 
 // Compile builds a main package into the file. An error has the compiler's output.
@@ -21,9 +23,23 @@ func Compile(ctx context.Context, pkg, file string) error {
 	return err
 }
 
+// Program builds a main package into a directory of the test, and returns the file.
+func Program(t testing.TB, pkg string) string {
+	t.Helper()
+	suite.Starts(t, pkg)
+
+	file := filepath.Join(t.TempDir(), filepath.Base(pkg))
+	if err := Compile(t.Context(), pkg, file); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
 // Tool returns the path of a tool that is pinned in tools/, and builds it if necessary.
 func Tool(t testing.TB, name string) string {
 	t.Helper()
+	suite.Starts(t, name)
+
 	if path, ok := tools.Load(name); ok {
 		return path.(string)
 	}

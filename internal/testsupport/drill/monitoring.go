@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Exporter is the etcd-monitor of a site, which the runbooks call $MONITOR.
@@ -111,7 +112,7 @@ func (s *Site) Scrape() {
 	file := s.WriteFile("prometheus.yml", "scrape_configs: [{job_name: etcd, scrape_interval: 1s, static_configs: [{targets: ["+strings.Join(targets, ",")+"]}]}]")
 
 	address := freeport.For(s.T)
-	cmd := exec.CommandContext(s.T.Context(), buildtest.Tool(s.T, "prometheus"), "--config.file="+file, "--web.listen-address="+address)
+	cmd := suite.Command(s.T, buildtest.Tool(s.T, "prometheus"), "--config.file="+file, "--web.listen-address="+address)
 	cmd.Dir = s.Dir
 	etcdtest.OK(s.T, etcdtest.StartCommand(cmd))
 	s.T.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it

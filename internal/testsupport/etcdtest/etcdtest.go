@@ -35,6 +35,8 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdmain"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // argsEnv is the environment variable with the command line of a member, as
@@ -98,6 +100,8 @@ func fatal(err error) {
 // member's log is shown.
 func New(t testing.TB, o Options) *Cluster {
 	t.Helper()
+	suite.Starts(t, "etcd")
+
 	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
 	defer cancel()
 	c, err := Start(ctx, o)

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var update = flag.Bool("update", false, "rewrite rules/testdata/exposition")
@@ -30,8 +32,8 @@ var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_t
 // release export, with names, types and label names. The test has to observe a
 // snapshot while it is being sent, which can fail on a busy machine.
 func TestSoakExposition(t *testing.T) {
-	if os.Getenv("ETCD_MONITOR_SOAK") == "" && !*update {
-		t.Skip("NOT RUN: compares the metrics of etcd releases with the recorded ones. Needs an idle machine: make soak")
+	if !*update {
+		suite.Soak(t, "needs an idle machine")
 	}
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {

@@ -11,9 +11,13 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMembersDieWithTheirParent(t *testing.T) {
+	suite.Starts(t, "etcd")
+
 	t.Parallel()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), parentEnv+"="+t.TempDir())

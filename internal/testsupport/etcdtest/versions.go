@@ -6,26 +6,32 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Binary returns the path of an etcd binary of an older release, such as "3.5".
 // It is the value of ETCD_MONITOR_ETCD_35, or the binary that
 // tools/etcd-versions.sh finds in its cache or builds, which takes a minute the
-// first time. The test is skipped if there is no binary and -short is set, or
-// if it cannot be built on this system.
+// first time. The test is skipped if there is no such binary for this system.
 func Binary(t testing.TB, release string) string {
 	t.Helper()
+	suite.Starts(t, "etcd "+release)
+
 	if path := os.Getenv("ETCD_MONITOR_ETCD_" + strings.ReplaceAll(release, ".", "")); path != "" {
 		return path
 	}
-	args := []string{release}
-	if testing.Short() {
-		args = []string{"--cached", release}
-	}
-	path, err := buildtest.Script(t.Context(), "etcd-versions.sh", args...)
+	path, err := buildtest.Script(t.Context(), "etcd-versions.sh", release)
 	OK(t, err)
 	if path == "" {
 		t.Skipf("*** NOT TESTED: there is no etcd %s here ***", release)
 	}
 	return path
+}
+
+// OtherRelease is [Binary] for a subtest that repeats on an older release what another one tests on
+// the newest. It leaves that subtest to make test-all.
+func OtherRelease(t testing.TB, release string) string {
+	t.Helper()
+	suite.Long(t, "repeats a test on etcd "+release)
+	return Binary(t, release)
 }

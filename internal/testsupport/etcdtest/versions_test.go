@@ -19,7 +19,7 @@ func TestOldVersions(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"3.4", "3.5"} {
 		t.Run(release, func(t *testing.T) {
-			c := New(t, Options{Binary: Binary(t, release), Learners: 1, Proxied: true})
+			c := New(t, Options{Binary: OtherRelease(t, release), Learners: 1, Proxied: true})
 			s, err := c.Member(0).Status(t.Context())
 			if err != nil || !strings.HasPrefix(s.Version, release+".") {
 				t.Errorf("status is %v, %v", s, err)

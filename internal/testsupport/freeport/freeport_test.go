@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // finderEnv makes the test binary find ports, print them and wait.
@@ -39,7 +40,7 @@ func TestProcesses(t *testing.T) {
 		all   sync.WaitGroup
 	)
 	for i := range 8 {
-		cmd := exec.CommandContext(t.Context(), os.Args[0])
+		cmd := suite.Command(t, os.Args[0])
 		cmd.Env = append(os.Environ(), finderEnv+"=1")
 		hold, err := cmd.StdinPipe()
 		if err != nil {

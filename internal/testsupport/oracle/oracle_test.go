@@ -28,9 +28,6 @@ func TestSharesNoCodeWithTheProduct(t *testing.T) {
 }
 
 func TestRemembersWhatWasAcknowledged(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	started, o := time.Now(), oracle.Start(t, c.Endpoints())
 	etcdtest.Eventually(t, time.Minute, "a check succeeds", func() bool { return o.Check() == nil })

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Access keys of the server.
@@ -37,9 +38,8 @@ type Server struct {
 // Start starts a server that has the buckets, and sets the AWS_ variables for it.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts an object store")
-	}
+	suite.Starts(t, "an object store")
+
 	address := freeport.For(t)
 	dir, meta := t.TempDir(), t.TempDir()
 	s := &Server{URL: "http://" + address, Dir: dir, t: t, binary: buildtest.Tool(t, "versitygw"), args: []string{

@@ -3,9 +3,11 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-func TestRun(t *testing.T) {
+func TestReport(t *testing.T) {
 	events := `{"Action":"start","Package":"a"}
 {"Action":"run","Package":"a","Test":"TestGood"}
 {"Action":"output","Package":"a","Test":"TestGood","Output":"=== RUN   TestGood\n"}
@@ -15,6 +17,8 @@ func TestRun(t *testing.T) {
 {"Action":"skip","Package":"a","Test":"TestSoak"}
 {"Action":"output","Package":"a","Test":"TestMissing","Output":"    *** NO DATABASE ***\n"}
 {"Action":"skip","Package":"a","Test":"TestMissing"}
+{"Action":"output","Package":"a","Test":"TestGood/3.5","Output":"    ` + suite.Postponed + `another release\n"}
+{"Action":"skip","Package":"a","Test":"TestGood/3.5"}
 {"Action":"output","Package":"a","Test":"TestBad/part","Output":"    why\n"}
 {"Action":"fail","Package":"a","Test":"TestBad/part","Elapsed":2}
 {"Action":"output","Package":"a","Test":"TestBad","Output":"--- FAIL: TestBad (2.00s)\n"}
@@ -42,12 +46,21 @@ The slowest tests:
      4.0s  b TestParent
      2.0s  a TestBad
      1.5s  a TestGood
-     0.0s  a TestSoak
+     0.0s  a TestHangs
      0.0s  a TestMissing
-FAIL
+     0.0s  a TestSoak
+
+Tests: 2 passed, 1 failed, 2 skipped, 0 left to make test-all
+Subtests: 0 passed, 1 failed, 0 skipped, 1 left to make test-all
 `
 	var out strings.Builder
-	if err := run(strings.NewReader(events), &out); err != nil || out.String() != want {
-		t.Errorf("%v\n%s\nwant\n%s", err, out.String(), want)
+	r := newReport(&out, false)
+	for line := range strings.Lines(events) {
+		r.add(line)
+	}
+	r.summarize()
+
+	if out.String() != want {
+		t.Errorf("%s\nwant\n%s", out.String(), want)
 	}
 }

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Installs the Debian packages that tests use and this machine lacks. Without apt-get, or without
+# the right to use it, those tests are skipped, and say so.
+set -euo pipefail
+
+command -v apt-get >/dev/null || exit 0
+sudo=$([[ $(id -u) == 0 ]] || command -v sudo || true)
+PATH=$PATH:/usr/sbin:/sbin
+
+install() { # CONSEQUENCE PACKAGES...
+  echo "installing ${*:2}"
+  { $sudo apt-get update -qq && $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${@:2}"; } >/dev/null ||
+    echo "*** NO ${2^^}: it could not be installed, $1 ***"
+}
+has() { command -v "$1" >/dev/null; }
+
+has chromium || install "tests in a browser will be skipped" chromium
+compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || install "writing history to it will not be tested" postgresql
+has pgbouncer || install "writing history through it will not be tested" pgbouncer
+has containerd || install "the chart will not be tested on a real node" containerd runc
+has strace || install "no system call can be slowed down" strace
+has fio || install "make soak will not compare benchmark disk with it" fio
+has iostat || install "make drills will skip the steps with iostat and pidstat" sysstat

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# make soak: runs the tests named TestSoak and all random tests, one at a time, with a new seed.
+#
+#   SOAK=PATTERN           only those whose directory or name matches this extended regular expression
+#   PART=2/6               only every sixth, from the second on, so that six machines can share them
+#   ETCD_MONITOR_SEED=N    the seed of an earlier run
+#   ETCD_MONITOR_SOAK=2m   the length of those that run for a set time
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+export ETCD_MONITOR_SOAK=${ETCD_MONITOR_SOAK:-1}
+export ETCD_MONITOR_SEED=${ETCD_MONITOR_SEED:-$((RANDOM << 15 | RANDOM))}
+
+if ! [[ ${PART:-1/1} =~ ^([1-9][0-9]*)/([1-9][0-9]*)$ ]] || ((BASH_REMATCH[1] > BASH_REMATCH[2])); then
+  echo "PART=$PART: want a part and the number of parts, such as 2/6" >&2
+  exit 2
+fi
+part=${BASH_REMATCH[1]} parts=${BASH_REMATCH[2]}
+
+search() { grep -r --include='*_test.go' --exclude-dir='.?*' --exclude-dir=testdata "$@" .; }
+
+# list prints a directory and a pattern for each run: every soak test alone, and together the other
+# tests of a file that takes a seed.
+list() {
+  local file names
+  search -Eo '^func TestSoak\w*' | sed -E 's|/[^/]*:func | |' | LC_ALL=C sort
+  for file in $(search -El '\bsuite\.(Seed|Random)\(' | LC_ALL=C sort); do
+    names=$(awk -F '[ (]' '/^func Test/ && $2 !~ /^Test(Soak|Main$)/ { print $2 }' "$file" | paste -sd '|' -)
+    [[ -z $names ]] || echo "${file%/*} $names"
+  done
+}
+
+runs=$(list | grep -E -e "${SOAK:-.}" | awk -v part="$part" -v parts="$parts" '(NR - part) % parts == 0') || true
+if [[ -z $runs ]]; then
+  echo "no test matches SOAK=${SOAK:-} PART=${PART:-}" >&2
+  exit 2
+fi
+
+failed=()
+while read -r directory names; do
+  echo "== $directory $names (seed $ETCD_MONITOR_SEED, after $SECONDS s)"
+  # No race detector: the members of the current etcd run in the test binary, and would be ten times slower.
+  "${GO:-go}" test -count 1 -v -timeout 3h -run "^($names)\$" "$directory" </dev/null || failed+=("$directory $names")
+done <<<"$runs"
+
+if ((${#failed[@]} > 0)); then
+  printf "FAILED with ETCD_MONITOR_SEED=$ETCD_MONITOR_SEED: %s\n" "${failed[@]}"
+  exit 1
+fi
