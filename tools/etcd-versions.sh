@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Installs older releases of etcd for tests into a cache. Prints the paths of the
 # requested ones (3.4, 3.5, 3.6; all by default), one per line, and progress to
-# standard error. With --cached, it installs nothing and prints only what is
-# cached. With --clients, it installs etcdctl and etcdutl of 3.5, 3.6 or 3.7
-# instead, and prints their directory.
+# standard error. With --clients, it installs etcdctl and etcdutl of 3.5, 3.6 or
+# 3.7 instead, and prints their directory.
 #
 # 3.5 and 3.6 are built from the versions that tools/etcd35 and tools/etcd36 pin.
-# 3.4 does not build with a current Go and comes from Debian; without apt-get, it
-# is skipped with a warning.
+# 3.4 does not build with a current Go. It comes from Debian 12, or else from
+# conda-forge, as on GitHub's runners. Without either, it is skipped with a
+# warning; in a GitHub workflow, that is an error.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -17,6 +17,7 @@ Darwin) user_cache=$HOME/Library/Caches ;;
 esac
 cache=${ETCD_MONITOR_TOOLS:-$user_cache/etcd-monitor/tools}
 debian_version=3.4.23
+conda_version=3.4.16 # the last 3.4 that conda-forge has built
 
 say() { echo "etcd-versions: $*" >&2; }
 
@@ -38,10 +39,7 @@ build() { # RELEASE-WITHOUT-DOT
 	local module=$here/etcd$1 version path tmp
 	version=$(sed -n 's|.*go\.etcd\.io/etcd/server/v3 v\([0-9.]*\).*|\1|p' "$module/go.mod")
 	path=$cache/etcd-$version/etcd
-	if [[ ! -x $path ]]; then
-		[[ -n $cached ]] && return
-		lock
-	fi
+	[[ -x $path ]] || lock
 	if [[ ! -x $path ]]; then
 		say "building etcd $version, about a minute the first time"
 		tmp=$(mktemp -d "$cache/.build.XXXXXX")
@@ -70,49 +68,50 @@ clients() { # RELEASE
 	echo "$dir"
 }
 
-unpack() {
-	local path=$cache/etcd-$debian_version/etcd tmp
-	if [[ ! -x $path ]]; then
-		[[ -n $cached ]] && return
-		lock
-	fi
-	if [[ ! -x $path ]]; then
-		if ! command -v apt-get >/dev/null || ! command -v dpkg >/dev/null; then
-			say "WARNING: etcd $debian_version is installed from a Debian package, but there is no apt-get:"
-			say "WARNING: tests with etcd 3.4 will be SKIPPED (or set ETCD_MONITOR_ETCD_34)"
+download() {
+	local version source tmp
+	[[ -x $cache/etcd-$debian_version/etcd || -x $cache/etcd-$conda_version/etcd ]] || lock
+	for version in $debian_version $conda_version; do
+		if [[ -x $cache/etcd-$version/etcd ]]; then
+			echo "$cache/etcd-$version/etcd"
 			return
 		fi
-		say "downloading etcd $debian_version"
+	done
+
+	for source in "from_debian $debian_version" "from_conda $conda_version"; do
+		version=${source#* }
+		say "downloading etcd $version"
 		tmp=$(mktemp -d "$cache/.build.XXXXXX")
-		if ! download "$tmp"; then
-			say "WARNING: the package etcd-server $debian_version is not available:"
-			say "WARNING: tests with etcd 3.4 will be SKIPPED (or set ETCD_MONITOR_ETCD_34)"
+		if (cd "$tmp" && $source) >&2 && [[ $("$tmp/usr/bin/etcd" --version) == "etcd Version: $version"$'\n'* ]]; then
+			install_binary "$tmp/usr/bin/etcd" "$cache/etcd-$version/etcd"
 			rm -rf "$tmp"
+			echo "$cache/etcd-$version/etcd"
 			return
 		fi
-		install_binary "$tmp/usr/bin/etcd" "$path"
 		rm -rf "$tmp"
-		say "unpacked $path"
-	fi
-	echo "$path"
+	done
+
+	say "*** NO ETCD 3.4: it needs Debian 12, micromamba, conda, or a path in ETCD_MONITOR_ETCD_34 ***"
+	[[ -z ${GITHUB_ACTIONS:-} ]]
 }
 
-download() ( # DIRECTORY
-	cd "$1"
+# These two put etcd into usr/bin, below the current directory. The caller checks its version.
+from_debian() {
+	command -v apt-get >/dev/null || return 1
 	# Without package lists the first attempt fails.
-	if ! apt-get download etcd-server >&2 2>/dev/null; then
-		apt-get update -qq >&2 || true
-		apt-get download etcd-server >&2 || return 1
+	if ! apt-get download etcd-server 2>/dev/null; then
+		apt-get update -qq || true
+		apt-get download etcd-server || return 1
 	fi
-	dpkg -x etcd-server_*.deb . || return 1
-	[[ $(usr/bin/etcd --version) == "etcd Version: $debian_version"* ]]
-)
+	dpkg -x etcd-server_*.deb .
+}
 
-cached=
-if [[ ${1:-} == --cached ]]; then
-	cached=yes
-	shift
-fi
+from_conda() { # VERSION
+	local conda
+	conda=$(command -v micromamba || command -v conda) || return 1
+	"$conda" create -q -y -p "$PWD/usr" -c conda-forge --override-channels "etcd=$1"
+}
+
 mkdir -p "$cache"
 if [[ ${1:-} == --clients ]]; then
 	clients "${2:?the release: 3.5, 3.6 or 3.7}"
@@ -121,7 +120,7 @@ fi
 [[ $# -gt 0 ]] || set -- 3.4 3.5 3.6
 for release; do
 	case $release in
-	3.4) unpack ;;
+	3.4) download ;;
 	3.5 | 3.6) build "${release/./}" ;;
 	*)
 		say "no such release: $release (3.4, 3.5, 3.6)"
