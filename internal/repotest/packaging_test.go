@@ -90,7 +90,7 @@ func TestWorkflowsInstallAGoThatBuildsTheTools(t *testing.T) {
 	}
 }
 
-var workflows = []string{".github/workflows/ci.yml", ".github/workflows/release.yml"}
+var workflows = []string{".github/workflows/ci.yml", ".github/workflows/release.yml", ".github/workflows/scheduled.yml"}
 
 // What a workflow does must also run on a laptop.
 func TestWorkflowsOnlyCallMake(t *testing.T) {
