@@ -119,19 +119,24 @@ func (b *browser) logIn() {
 		chromedp.Click(chromedp.CSS("button")))
 }
 
-// click clicks on a button.
+// click waits until a button or link is visible and not covered, and clicks on it. One script does
+// both, because an update of the page may move the element, and a click by position would miss it.
 func (b *browser) click(selector string) {
 	b.t.Helper()
-	click := chromedp.Click(chromedp.CSS(selector))
+	script := fmt.Sprintf(`(() => {
+		const element = document.querySelector(%q)
+		element?.scrollIntoView({block: 'center', behavior: 'instant'})
+		const box = element?.getClientRects()[0]
+		if (!box || document.readyState !== 'complete') return false
+		if (!element.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2))) return false
+		element.click()
+		return true
+	})()`, selector)
 
-	// An update of the page can replace the element between finding and clicking it.
-	err := chromedp.Do(b.ctx, click)
-	for attempt := 0; attempt < 10 && err != nil && strings.Contains(err.Error(), "Could not find node"); attempt++ {
-		err = chromedp.Do(b.ctx, click)
-	}
-	if err != nil {
-		b.t.Fatalf("click %s: %v", selector, err)
-	}
+	etcdtest.Eventually(b.t, time.Minute, "a click on "+selector, func() bool {
+		clicked, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](script))
+		return err == nil && clicked // A script fails while the browser goes to another page.
+	})
 }
 
 const runs = "[aria-labelledby=benchmarks]" // their part of the page
