@@ -83,7 +83,7 @@ func TestOnlyElectionsAreForgiven(t *testing.T) {
 		t.Run(c.faults, func(t *testing.T) {
 			l := newLab(t)
 			if strings.Contains(c.faults, "race") && !hasRaceDetector() {
-				t.Skip("needs the race detector")
+				t.Skip("*** NO RACE DETECTOR: that a data race fails the run is not tested ***")
 			}
 			for fault := range strings.SplitSeq(c.faults, ",") {
 				l.write(fault, "")
