@@ -209,6 +209,27 @@ func TestLifeOfAnObject(t *testing.T) {
 	p.says(inspectionResource, "billing-healthy", "There is no EtcdCluster billing")
 }
 
+// An answer that was asked for before the cluster was deleted may be written afterwards.
+func TestLateAnswerForADeletedCluster(t *testing.T) {
+	billing := etcdCluster("billing", "login")
+	billing.SetAnnotations(map[string]string{v1alpha1.FeatureAnnotation: "healthy=true"})
+	p := newPod(t, billing, login("secret"))
+	p.says(inspectionResource, "billing-healthy", "Passed")
+	inspections := p.api.Resource(inspectionResource).Namespace("team")
+	late, err := inspections.Get(t.Context(), "billing-healthy", metav1.GetOptions{})
+	ok(t, err)
+
+	ok(t, p.api.Resource(clusterResource).Namespace("team").Delete(t.Context(), "billing", metav1.DeleteOptions{}))
+	p.says(inspectionResource, "billing-healthy", "There is no EtcdCluster billing")
+
+	// Turns that were planned before the deletion would correct the first ones by chance.
+	for range 5 {
+		_, err = inspections.UpdateStatus(t.Context(), late, metav1.UpdateOptions{})
+		ok(t, err)
+		p.says(inspectionResource, "billing-healthy", "There is no EtcdCluster billing")
+	}
+}
+
 func count[T clienttesting.Action](actions []clienttesting.Action) (n int) {
 	for _, a := range actions {
 		if _, is := a.(T); is {

@@ -133,11 +133,8 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		return
 	}
 
-	existed := r.clusters.get(key) != nil
 	err := r.write(ctx, key)
 	switch {
-	case existed && r.clusters.get(key) == nil: // We may have overwritten what the other queue has said since.
-		from.Add(key)
 	case errors.Is(err, errEarly):
 		from.AddAfter(key, r.interval/10)
 	case apierrors.IsConflict(err): // Our copy of the object was outdated.
@@ -150,7 +147,9 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		from.AddRateLimited(key)
 	default:
 		from.Forget(key)
-		if r.clusters.get(key) != nil {
+		// Inspections keep their turn without a cluster: the other queue may still write an answer
+		// from before its deletion, and our copy of them may not show that yet.
+		if r.clusters.get(key) != nil || len(r.inspections.about(key)) > 0 {
 			r.regular.AddAfter(key, jitteredPeriod(r.interval, r.count(), reportsPerSecond))
 		}
 	}
