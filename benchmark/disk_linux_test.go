@@ -11,17 +11,22 @@ import (
 // with the member's own metrics as evidence. (Only Linux can slow down the
 // disk.)
 func TestSlowDisk(t *testing.T) {
+	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Fsync: true, LogLevel: "error"})
 	cfg := configFor(t, c)
 	// One client, so that each write has its own fsync. A p99 needs a hundred.
-	cfg.Type, cfg.Ops, cfg.Connections, cfg.Clients = Write, 150, 1, 1
-	const delay = 20 * time.Millisecond
+	cfg.Type, cfg.Ops, cfg.Connections, cfg.Clients = Write, 110, 1, 1
+	// The disk must take most of the time also where each write waits 50 ms for the processor.
+	const delay = 150 * time.Millisecond
 	etcdtest.OK(t, c.Member(0).SlowDisk(delay))
 	r, err := Run(t.Context(), cfg)
 	etcdtest.OK(t, err)
 	m := r.Server.Members[0]
-	if m.FsyncP99 == nil || *m.FsyncP99 < delay.Seconds() || m.FsyncBusy == nil || *m.FsyncBusy < 0.6 {
-		t.Errorf("fsync p99 %v, busy %v with a disk that takes %v", m.FsyncP99, m.FsyncBusy, delay)
+	if m.FsyncP99 == nil || m.FsyncBusy == nil {
+		t.Fatalf("the member's syncs were not measured: %+v", m)
+	}
+	if *m.FsyncP99 < delay.Seconds() || *m.FsyncBusy < 0.6 {
+		t.Errorf("fsync p99 %v, busy %v with a disk that takes %v", *m.FsyncP99, *m.FsyncBusy, delay)
 	}
 	if r.Latency.P50 == nil || *r.Latency.P50 < delay.Seconds() {
 		t.Errorf("the median write took %v", r.Latency.P50)

@@ -67,8 +67,9 @@ remediation:
 		for i := range o.Clusters {
 			o.Clusters[i].Operations.Enabled = true
 		}
-		o.Watch.HealthInterval, o.Watch.MetricsInterval = time.Second, time.Second
-		o.Watch.Digest = true // a remedy waits until it knows that no backup is being taken
+		// A remedy is refused unless metrics of the last two intervals show that no backup is being
+		// taken. Those keep their usual interval, which a busy machine does not miss.
+		o.Watch.HealthInterval, o.Watch.Digest = time.Second, true
 		o.Web.ListenAddresses = []string{address}
 		o.Identity = p.identity(t, base, "hush")
 		o.Identity.OIDC.ClientID, o.Identity.OIDC.Audience = "operations", "operations"
