@@ -206,7 +206,7 @@ func TestSoakSlowMemberIsNotDown(t *testing.T) {
 	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)
 	defer r.c.Load(t, 8, 1024)()
-	etcdtest.OK(t, r.leader.SlowDisk(500*time.Millisecond))
+	etcdtest.OK(t, r.leader.SlowDisk(1300*time.Millisecond))
 
 	// Only a round in which Status was late could have called the member down.
 	const enough = 5
