@@ -14,7 +14,7 @@ endif
 GO ?= go
 # Packages tested at a time. Most of them wait for etcd members, but with too many
 # of those on few cores, elections time out.
-P ?= 4
+P ?= 3
 # The rules have the lowest priority, so their tests end last, after all others.
 TIMEOUT ?= 45m
 # The packages that `make test` tests, in this order: the longest first, so that none is
@@ -90,8 +90,8 @@ POSTPONED = .build/postponed.txt
 # which does not know the programs that a test builds. tools/faults raises alerts if its members
 # get the processor late, so it is favoured.
 run_tests = race='$(RACE)'; rc=0; \
-	ETCDTEST_MEMBER='$(CURDIR)/.build/member' $(TESTRUN) -favour ./tools/faults $(1) \
-		-- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
+	ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
+		$(TESTRUN) -favour ./tools/faults $(1) -- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
 	[ -n "$$race" ] || $(NO_RACE); exit $$rc
 
 test: tools test-programs ## that, and each capability once on real etcd, Prometheus and Alertmanager
@@ -109,6 +109,7 @@ test-rest: tools test-programs ## what make test has left to make test-all
 test-programs:
 	$(COMPILE) -o .build/testrun ./tools/testrun
 	$(COMPILE) -o .build/member ./tools/run
+	$(COMPILE) -o .build/etcd-monitor ./cmd/etcd-monitor
 
 # The Kubernetes for tests: a release to download, such as 1.34. By default, the
 # pinned one is built.

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestStall: if the server stalls for a second, the report shows a second. The
@@ -218,6 +219,7 @@ func testFuse(t *testing.T, binary string) {
 // writes, whatever the size of its values and the quota. Without a fuse on the
 // quota, this tests the estimated cost of writes.
 func TestNeverFull(t *testing.T) {
+	suite.Long(t, "repeats TestFuse with other releases, values and quotas")
 	for _, test := range []struct {
 		release        string
 		members, value int

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A sample counts until the next scrape. An alert that waits less long than that would fire on a
@@ -22,6 +24,7 @@ func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 }
 
 func TestElectionsAtLongestInterval(t *testing.T) {
+	suite.Long(t, "repeats the elections at another interval")
 	t.Parallel()
 	elections(t, longestInterval)
 }

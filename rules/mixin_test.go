@@ -9,10 +9,13 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Each flaw makes the test fail that is supposed to find it.
 func TestFlawsOfOthersAreFound(t *testing.T) {
+	suite.Long(t, "repeats the tests of the rules with each flaw")
 	t.Parallel()
 	for _, f := range flaws {
 		t.Run(f.rule, func(t *testing.T) {

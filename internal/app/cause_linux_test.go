@@ -10,10 +10,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/incident"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // The API and the page say why a cluster has lost its leader, also when that is over.
 func TestCauseOfAnElection(t *testing.T) {
+	suite.Long(t, "waits for an election to come and pass")
 	t.Parallel()
 	c := incident.NewCluster(t, "")
 	p := run(t, build(t), "--metrics-interval=2s", "--endpoints="+strings.Join(c.Endpoints(), ","))

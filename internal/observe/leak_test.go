@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // resources are the resources that the process uses.
@@ -80,6 +81,7 @@ var misbehave = []func(*testing.T, *fake.Server){
 // turn, leave nothing behind. (Not parallel, because it measures the whole
 // process.)
 func TestNoLeaks(t *testing.T) {
+	suite.Long(t, "waits for ten thousand rounds")
 	const (
 		clients = 67
 		cycles  = 3  // through all entries of misbehave

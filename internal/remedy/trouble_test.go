@@ -19,12 +19,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestLeaderLostAfterCompaction: the leader is killed as soon as the history of the cluster was
 // compacted. The remedy is given up, says what is left to do, and defragments nobody. As soon as
 // the member is back, the next remedy mends the rest.
 func TestLeaderLostAfterCompaction(t *testing.T) {
+	suite.Long(t, "repeats the remedy of TestAct without its leader")
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 48 << 20, LogLevel: "info"})
 	client := c.Client(t)

@@ -57,6 +57,7 @@ func keepUntilKilled(where, first string) {
 // TestKilled kills a process that is writing to a file, twenty times. Everything that was
 // confirmed as written must be there.
 func TestKilled(t *testing.T) {
+	suite.Long(t, "waits for twenty crashes")
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	h := killed(t, path, settings(path, nil), 20)

@@ -5,6 +5,7 @@ package buildtest
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -16,6 +17,10 @@ import (
 
 // Exporter is the package of etcd-monitor, for [Compile] and [Program].
 const Exporter = "github.com/etcd-monitor/etcd-monitor/cmd/etcd-monitor"
+
+// exporterEnv is the environment variable with the path of an exporter that is built already.
+// make test sets it, because linking one for each test takes seconds.
+const exporterEnv = "ETCDTEST_EXPORTER"
 
 // Compile builds a main package into the file. An error has the compiler's output.
 func Compile(ctx context.Context, pkg, file string) error {
@@ -29,7 +34,13 @@ func Program(t testing.TB, pkg string) string {
 	suite.Starts(t, pkg)
 
 	file := filepath.Join(t.TempDir(), filepath.Base(pkg))
-	if err := Compile(t.Context(), pkg, file); err != nil {
+	var err error
+	if built := os.Getenv(exporterEnv); pkg == Exporter && built != "" {
+		err = os.Symlink(built, file)
+	} else {
+		err = Compile(t.Context(), pkg, file)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	return file
