@@ -171,7 +171,7 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 }
 
 // joinStalls adds a stall of the disk to the silences of the same period. It explains the longest
-// of them, unless that is far longer.
+// of them, unless that is far longer, and one more for each further long commit.
 func joinStalls(silences []Stall, disk Stall) []Stall {
 	if len(silences) == 0 {
 		return []Stall{disk}
@@ -192,7 +192,18 @@ func joinStalls(silences []Stall, disk Stall) []Stall {
 	}
 	disk.Began, disk.Length = longest.Began, max(disk.Length, longest.Length)
 	*longest = disk
-	return silences
+	if disk.Cause != StallDisk {
+		return silences
+	}
+
+	further := commits - 1
+	return slices.DeleteFunc(silences, func(s Stall) bool {
+		if s.Cause == StallDisk || further == 0 {
+			return false
+		}
+		further--
+		return true
+	})
 }
 
 // Describe says in whole sentences what happened to the member with that label, and what followed.

@@ -38,6 +38,7 @@ func TestFindStalls(t *testing.T) {
 	quiet, six := syncs(fast, fast), syncs(observed(200, 6), fast)
 	local := func(from, to float64) Wait { return Wait{From: afterSeconds(from), To: afterSeconds(to), Local: true} }
 	alone, together := Wait{From: afterSeconds(2), To: afterSeconds(8), Alone: true}, Wait{From: afterSeconds(2), To: afterSeconds(8)}
+	thrice := []Wait{local(0.5, 3.3), local(3.5, 6.4), local(6.6, 9.3)}
 	before := Stall{Ended: afterSeconds(0.1), Fsyncs: Known(1), Commits: Known(0)}
 
 	for _, c := range []struct {
@@ -56,6 +57,8 @@ func TestFindStalls(t *testing.T) {
 		{"a paused process", StallEvidence{Syncs: quiet, Waits: []Wait{local(3, 8), local(2, 7)}}, "other 6.0"},
 		{"paused in an fsync", StallEvidence{Syncs: six, Waits: []Wait{local(2, 8)}}, "unknown 6.0"},
 		{"paused twice", StallEvidence{Syncs: quiet, Waits: []Wait{local(1, 4), local(5, 9)}}, "other 3.0, other 4.0"},
+		{"a wait for each commit", StallEvidence{Syncs: syncs(fast, observed(0, 3, 3, 3)), Waits: thrice}, "disk 3.0"},
+		{"more waits than commits", StallEvidence{Syncs: syncs(fast, observed(0, 3, 3)), Waits: thrice}, "disk 3.0, other 2.7"},
 		{"no metrics", StallEvidence{Waits: []Wait{alone}}, "unknown 6.0"},
 		{"a follower that waits for an election", StallEvidence{Waits: []Wait{together}}, ""},
 		{"a follower that is cut off", StallEvidence{Syncs: quiet, Waits: []Wait{alone}}, ""},

@@ -219,7 +219,13 @@ func TestSoakSlowMemberIsNotDown(t *testing.T) {
 			late++
 		}
 	}
-	t.Logf("Status was late in %d of %d rounds; stalls: %v", late, rounds, r.of(store.MemberStalled))
+	t.Logf("Status was late in %d of %d rounds", late, rounds)
+
+	for _, stall := range r.of(store.MemberStalled) {
+		if text := fmt.Sprint(stall); strings.Contains(text, r.leader.Name()+" stalled") && strings.Contains(text, "syncs were fast") {
+			t.Errorf("each of its syncs took more than a second, but: %s", text)
+		}
+	}
 	etcdtest.OK(t, r.leader.SlowDisk(0))
 }
 
