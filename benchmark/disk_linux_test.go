@@ -12,12 +12,14 @@ import (
 // disk.)
 func TestSlowDisk(t *testing.T) {
 	t.Parallel()
-	c := etcdtest.New(t, etcdtest.Options{Members: 1, Fsync: true, LogLevel: "error"})
+	// Writes also wait for commits of the backend, whose syncs would take the share of the WAL's.
+	rareCommits := []string{"--backend-batch-interval=1m"}
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, Fsync: true, LogLevel: "error", ExtraFlags: rareCommits})
 	cfg := configFor(t, c)
 	// One client, so that each write has its own fsync. A p99 needs a hundred.
 	cfg.Type, cfg.Ops, cfg.Connections, cfg.Clients = Write, 110, 1, 1
 	// The disk must take most of the time also where each write waits 50 ms for the processor.
-	const delay = 150 * time.Millisecond
+	const delay = 100 * time.Millisecond
 	etcdtest.OK(t, c.Member(0).SlowDisk(delay))
 	r, err := Run(t.Context(), cfg)
 	etcdtest.OK(t, err)
