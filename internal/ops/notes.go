@@ -84,20 +84,15 @@ func (c *Cluster) readNotes(ctx context.Context, key, role string) (texts []stri
 
 // dropKey deletes a key if it has that text, or adds its tombstone if etcd does not allow that.
 func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string) error {
-	// Older releases check the quota for every transaction, even if it only deletes.
 	if c.nearQuota() {
-		kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
-		if err != nil || len(kv.GetKvs()) == 0 || string(kv.GetKvs()[0].GetValue()) != text {
-			return err
-		}
-		if _, err = conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(key)}); errors.Is(err, rpctypes.ErrCorrupt) {
-			return addRole(tombstone(key, text))(ctx, conn)
-		}
-		return err
+		return dropKeyAtQuota(ctx, conn, key, text)
 	}
 
 	same := clientv3.Compare(clientv3.Value(key), "=", text)
 	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
+	if errors.Is(err, rpctypes.ErrNoSpace) { // The quota is lower than we were told.
+		return dropKeyAtQuota(ctx, conn, key, text)
+	}
 	if !errors.Is(err, rpctypes.ErrCorrupt) {
 		return err
 	}
@@ -107,6 +102,19 @@ func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string
 		return err
 	}
 	return addRole(tombstone(key, text))(ctx, conn)
+}
+
+// dropKeyAtQuota is dropKey without a transaction. Older releases, such as 3.4.16, check the quota
+// for each one, even if it only deletes.
+func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) error {
+	kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+	if err != nil || len(kv.GetKvs()) == 0 || string(kv.GetKvs()[0].GetValue()) != text {
+		return err
+	}
+	if _, err = conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(key)}); errors.Is(err, rpctypes.ErrCorrupt) {
+		return addRole(tombstone(key, text))(ctx, conn)
+	}
+	return err
 }
 
 // sweep deletes a key that has a tombstone, and then the tombstones. Under the alarm CORRUPT, both stay.
