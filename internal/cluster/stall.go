@@ -171,7 +171,7 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 }
 
 // joinStalls adds a stall of the disk to the silences of the same period. It explains the longest
-// of them, unless that is far longer, and one more for each further long commit.
+// of them, unless that is far longer, and likewise one more for each further long commit.
 func joinStalls(silences []Stall, disk Stall) []Stall {
 	if len(silences) == 0 {
 		return []Stall{disk}
@@ -190,6 +190,7 @@ func joinStalls(silences []Stall, disk Stall) []Stall {
 	if commits == 0 || time.Duration(fsyncs+commits)*disk.Length < longest.Length/2 {
 		disk.Cause = StallUnknown
 	}
+	longestSync := disk.Length
 	disk.Began, disk.Length = longest.Began, max(disk.Length, longest.Length)
 	*longest = disk
 	if disk.Cause != StallDisk {
@@ -198,7 +199,7 @@ func joinStalls(silences []Stall, disk Stall) []Stall {
 
 	further := commits - 1
 	return slices.DeleteFunc(silences, func(s Stall) bool {
-		if s.Cause == StallDisk || further == 0 {
+		if s.Cause == StallDisk || further == 0 || longestSync < s.Length/2 {
 			return false
 		}
 		further--

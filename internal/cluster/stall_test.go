@@ -59,6 +59,7 @@ func TestFindStalls(t *testing.T) {
 		{"paused twice", StallEvidence{Syncs: quiet, Waits: []Wait{local(1, 4), local(5, 9)}}, "other 3.0, other 4.0"},
 		{"a wait for each commit", StallEvidence{Syncs: syncs(fast, observed(0, 3, 3, 3)), Waits: thrice}, "disk 3.0"},
 		{"more waits than commits", StallEvidence{Syncs: syncs(fast, observed(0, 3, 3)), Waits: thrice}, "disk 3.0, other 2.7"},
+		{"a pause far longer than a commit", StallEvidence{Syncs: syncs(fast, observed(0, 3, 3)), Waits: []Wait{local(-20, -9), local(-1, 9)}}, "disk 11.0, other 10.0"},
 		{"no metrics", StallEvidence{Waits: []Wait{alone}}, "unknown 6.0"},
 		{"a follower that waits for an election", StallEvidence{Waits: []Wait{together}}, ""},
 		{"a follower that is cut off", StallEvidence{Syncs: quiet, Waits: []Wait{alone}}, ""},
