@@ -140,7 +140,7 @@ receivers:
 // The list of known keys matches the pinned version of Alertmanager.
 func TestKeysAreAlertmanagers(t *testing.T) {
 	t.Parallel()
-	cmd := suite.Command(t, "go", "run", "./keys")
+	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")
 	cmd.Dir = "../tools/alertmanager"
 	var errs strings.Builder
 	cmd.Stderr = &errs
