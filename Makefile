@@ -15,7 +15,7 @@ GO ?= go
 # Packages tested at a time. Most of them wait for etcd members, but with too many
 # of those on few cores, elections time out.
 P ?= 3
-# The rules have the lowest priority, so their tests end last, after all others.
+# For one package, on a machine that has other work, too.
 TIMEOUT ?= 45m
 # The packages that `make test` tests, in this order: the longest first, so that none is
 # left at the end.
@@ -87,11 +87,10 @@ TESTRUN = GO='$(GO)' .build/testrun -elections .ci/elections.txt
 POSTPONED = .build/postponed.txt
 
 # $(call run_tests,ARGUMENTS OF TESTRUN) tests with the race detector. No result comes from Go's cache,
-# which does not know the programs that a test builds. tools/faults raises alerts if its members
-# get the processor late, so it is favoured.
+# which does not know the programs that a test builds.
 run_tests = race='$(RACE)'; rc=0; \
 	ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
-		$(TESTRUN) -favour ./tools/faults $(1) -- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
+		$(TESTRUN) $(1) -- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
 	[ -n "$$race" ] || $(NO_RACE); exit $$rc
 
 test: tools test-programs ## that, and each capability once on real etcd, Prometheus and Alertmanager
@@ -102,8 +101,9 @@ test: tools test-programs ## that, and each capability once on real etcd, Promet
 test-all: test ## that, and the repetitions over versions, layouts and intervals, and what waits for long
 	@$(MAKE) --no-print-directory test-rest
 
+# tools/faults raises alerts if its members get the processor late, so it is favoured.
 test-rest: tools test-programs ## what make test has left to make test-all
-	@$(call run_tests,-rest $(POSTPONED))
+	@$(call run_tests,-favour ./tools/faults -rest $(POSTPONED))
 
 .PHONY: test-programs
 test-programs:
