@@ -23,6 +23,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -98,7 +99,7 @@ var jsonCommands = []jsonCommand{
 	{name: "compaction", args: "--dry-run", ours: ctl.Outcome{}},
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
-	{name: "repair quorum", ours: ops.Recovery{}, code: cli.ExitFailed}, // the cluster has one
+	{name: "repair quorum", ours: recovery.Recovery{}, code: cli.ExitFailed}, // the cluster has one
 	{name: "unlock", ours: ctl.Unlocked{}},
 
 	{name: "member list"},

@@ -5,7 +5,7 @@ import "time"
 // clusterKeys are the keys of one cluster: below etcd, and in each element of clusters.
 var clusterKeys = []key{
 	{path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name", doc: "Name of the cluster, used as the label `cluster`. Names must be unique. History is stored under this name."},
-	{path: "endpoints", kind: kindList, def: "localhost:2379", flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
+	{path: "endpoints", kind: kindList, def: DefaultEndpoint, flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
 	{path: "dns_srv", kind: kindText, check: domain, doc: "Domain to discover the endpoints from, using the SRV records `_etcd-client-ssl._tcp` and `_etcd-client._tcp`. Use instead of `endpoints`."},
 	{path: "file", kind: kindFile, doc: "File to read the endpoints from, in the format of Prometheus file_sd (YAML or JSON). It is reloaded when it changes. Use instead of `endpoints`."},
 	{path: "metrics_urls", kind: kindList, check: each(webURL), flag: "metrics-urls", doc: "URLs where the members serve their own metrics, if not on the client port (etcd with --listen-client-http-urls). List all members: the client ports are no longer used for this."},
@@ -42,3 +42,6 @@ func ownThresholds() []key {
 		return key{path: l.key, kind: l.kind, derived: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
 	})
 }
+
+// DefaultEndpoint is the endpoint if nothing names one.
+const DefaultEndpoint = "localhost:2379"

@@ -28,7 +28,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"member update":    {"m0 --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls hex"},
 	"repair corrupt":   {"--dry-run", "dry-run yes trust"},
 	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers"},
-	"repair quorum":    {"", "data-dir snapshot member-data-dir"},
+	"repair quorum":    {"", "data-dir snapshot use member-data-dir initial-cluster"},
 	"unlock":           {"--dry-run", "dry-run yes"},
 	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free no-proof census command-timeout"},
 	"snapshot check":   {"a.db", "work-dir min-free no-record"},

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -16,10 +15,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
 )
-
-const usualDataDir = "/var/lib/etcd"
 
 const snapshotRestoreHelp = "Print the commands for restoring a cluster from a backup, for each member. " +
 	"This does not change anything. The members are taken from the backup, unless --initial-cluster is given."
@@ -28,21 +26,25 @@ type snapshotRestore struct {
 	target                        *target
 	file, dataDir, initial, token string
 	kubernetes                    string
+	members                       []backup.Member // none for those of the backup
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotRestore{target: t}
 	cmd.Arg("FILE", "The backup. One in an object store, s3://bucket/name, is downloaded to the current directory.").Required().StringVar(&s.file)
 	cmd.Flag("data-dir", "Data directory of etcd on the members.").Default(usualDataDir).StringVar(&s.dataDir)
-	cmd.Flag("initial-cluster", "Members of the new cluster, in the format of etcd: m1=https://10.0.0.1:2380,m2=...").PlaceHolder("LIST").StringVar(&s.initial)
+	addInitialCluster(cmd, &s.initial)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether the cluster belongs to Kubernetes, whose clients must be made aware of the restore: yes, no, or auto to detect it by its keys.").
 		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
 	return s.run
 }
 
-func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
 	s.target.Warn(stderr, withoutConfiguration(s.file))
+	if s.members, err = parseInitialCluster(s.initial); err != nil {
+		return err
+	}
 	r, err := s.plan(ctx, stderr)
 	if err != nil {
 		return err
@@ -71,7 +73,7 @@ func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) err
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+printSteps(steps))
+	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+formatSteps(steps))
 	return err
 }
 
@@ -79,13 +81,12 @@ func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) err
 // the record, or of the database.
 func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
 	var none snapshot.Restore
-	if config.IsObjectAddress(s.file) {
-		local, err := s.target.download(ctx, s.file, ".", 0) // from there, it can be copied to the members
-		if err != nil {
-			return none, err
-		}
-		fmt.Fprintf(stderr, "etcd-monitor: downloaded %s to %s\n", s.file, local)
-		s.file = local
+	dataDir, err := parseDataDir("--data-dir", s.dataDir)
+	if err != nil {
+		return none, err
+	}
+	if s.file, err = s.target.localBackup(ctx, asOperand(s.file), stderr); err != nil {
+		return none, err
 	}
 
 	contents, err := snapshot.Read(s.file)
@@ -93,24 +94,22 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		return none, err
 	}
 	if contents.Copied {
-		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabaseWarning(s.file))
+		fmt.Fprint(stderr, comment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
 	}
 
 	r, err := backup.Describe(ctx, s.file)
 	if err != nil {
 		return none, err
 	}
-	if r.SHA256 != "" && r.SHA256 != contents.SHA256 { // another tool has replaced the file
+	if !contents.DescribedBy(r) {
 		r.Members, r.Doubt = nil, ""
 	}
 	if r.Doubt != "" {
 		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+doubtWarning(s.file, r))
 	}
 
-	if s.initial != "" {
-		if r.Members, err = parseMembers(s.initial); err != nil {
-			return none, cli.UsageError(fmt.Errorf("--initial-cluster: %w", err))
-		}
+	if len(s.members) > 0 {
+		r.Members = s.members
 	}
 	if len(r.Members) == 0 {
 		r.Members, err = contents.Members(s.file, os.TempDir())
@@ -121,10 +120,28 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 
 	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
-	return snapshot.Restore{
-		File: file, Members: r.Members, Token: s.token, DataDir: s.dataDir, Copied: contents.Copied, Unpack: unpack,
+	restore := snapshot.Restore{
+		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
 		Bump: s.bump(contents, stderr),
-	}, nil
+	}
+	if datadir.Contains(s.file) {
+		restore.CopyTo, err = datadir.Outside()
+	}
+	return restore, err
+}
+
+// localBackup returns the file of a backup. One in an object store is downloaded to the current
+// directory, from where it can be copied to the members.
+func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer) (string, error) {
+	if !config.IsObjectAddress(name) {
+		return name, nil
+	}
+
+	local, err := t.download(ctx, name, ".", 0)
+	if err == nil {
+		fmt.Fprint(stderr, comment("etcd-monitor: downloaded "+name+" to "+local))
+	}
+	return local, err
 }
 
 // bump reports whether the restore must raise the revisions, as Kubernetes needs it. If that is
@@ -141,22 +158,4 @@ func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) boo
 		return true
 	}
 	return found
-}
-
-// parseMembers parses a list in the format of etcd's --initial-cluster. A member
-// may have several URLs.
-func parseMembers(list string) ([]backup.Member, error) {
-	var members []backup.Member
-	for entry := range strings.SplitSeq(list, ",") {
-		name, url, ok := strings.Cut(strings.TrimSpace(entry), "=")
-		if !ok || name == "" || !strings.Contains(url, "://") {
-			return nil, fmt.Errorf("%q is not name=URL", entry)
-		}
-		if n := len(members); n > 0 && members[n-1].Name == name {
-			members[n-1].PeerURLs = append(members[n-1].PeerURLs, url)
-			continue
-		}
-		members = append(members, backup.Member{Name: name, PeerURLs: []string{url}})
-	}
-	return members, nil
 }

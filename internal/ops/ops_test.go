@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -100,7 +101,7 @@ func TestRealCluster(t *testing.T) {
 	t.Run("jobs", func(t *testing.T) { testJobs(t, ours) })
 	t.Run("members", func(t *testing.T) { testMembers(t, c, ours) })
 	etcdtest.OK(t, clean(t.Context(), ours))
-	t.Run("recovery", func(t *testing.T) { testRecovery(t, c, ours) })
+	t.Run("lost quorum", func(t *testing.T) { testLostQuorum(t, c, ours) })
 }
 
 // testMembers adds a member that never starts, promotes another one, and removes
@@ -122,31 +123,28 @@ func testMembers(t *testing.T, c *etcdtest.Cluster, ours *Cluster) {
 	}
 }
 
-// testRecovery kills the majority, and reads the logs of the dead members.
-func testRecovery(t *testing.T, c *etcdtest.Cluster, ours *Cluster) {
+// testLostQuorum kills the majority, and reads the logs of the dead members.
+func testLostQuorum(t *testing.T, c *etcdtest.Cluster, ours *Cluster) {
 	f, err := ours.Observe(t.Context())
 	etcdtest.OK(t, err)
-	logs := map[string]Log{}
+	killed := 0
 	for _, m := range c.Members() {
-		if v := f.Member(cluster.ID(m.ID())); v == nil || !v.Listed || len(logs) == 2 {
+		if v := f.Member(cluster.ID(m.ID())); v == nil || !v.Listed || killed == 2 {
 			continue
 		}
 		etcdtest.OK(t, m.Kill())
-		l, err := ReadDataDir(m.DataDir())
+		d, err := datadir.Read(m.DataDir(), t.TempDir())
 		etcdtest.OK(t, err)
-		if st := f.Member(l.Member); st == nil || st.ID != cluster.ID(m.ID()) || l.Cluster != f.MainCluster || l.Commit+100 < st.Status.RaftIndex.V || l.Term == 0 || l.Damage != "" || len(l.Members) != len(f.List) {
+		l := d.Log
+		if st := f.Member(l.Member); st == nil || st.ID != cluster.ID(m.ID()) || l.Cluster != f.MainCluster || l.Commit+100 < st.Status.RaftIndex.V || l.Term == 0 || d.Damage != "" || len(d.Database.Members) != len(f.List) {
 			t.Errorf("the log of %s has %+v", m.Name(), l)
 		}
-		logs[m.DataDir()] = l
+		killed++
 	}
 	etcdtest.Eventually(t, 30*time.Second, "the lost quorum is detected", func() bool {
 		f, err = ours.observe(t.Context())
 		return err == nil && f.HasQuorum.OK && !f.HasQuorum.V
 	})
-	r := Recover(f, logs, "", onMachines("ctl"))
-	if len(r.Refusals) > 0 || len(r.Survivors) != 3 || r.Lost == "" || len(r.Steps) < 5 {
-		t.Errorf("%+v", r)
-	}
 	if p := (Defragment{Outage: true}).Plan(f); p.Allowed() {
 		t.Errorf("plan without a quorum: %+v", p)
 	}

@@ -172,68 +172,6 @@ func TestPlans(t *testing.T) {
 	}
 }
 
-// TestRecovery: the most advanced survivor is the origin of the new cluster.
-func TestRecovery(t *testing.T) {
-	logs := map[string]Log{"/copy/of/m3": {Member: 3, Cluster: 9, Term: 3, Commit: 60_500}}
-	r := Recover(healthy(3, down(2), down(3), quorumLost), logs, "", onMachines("my ctl"))
-	if len(r.Refusals) > 0 || len(r.Survivors) != 2 || r.Survivors[0].Member != "m3" || !strings.Contains(r.Lost, "lose 500 more") {
-		t.Errorf("%+v", r)
-	}
-	foreign := map[string]Log{"/copy/of/m3": logs["/copy/of/m3"], "/copy/of/x": {Member: 7, Cluster: 8, Term: 3, Commit: 90_000}}
-	if r := Recover(healthy(3, down(1), down(2), down(3), quorumLost), foreign, "", onMachines("ctl")); len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0], "/copy/of/x belongs to cluster") {
-		t.Errorf("a data directory of another cluster: %+v", r)
-	}
-	nobody := Facts{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownNoAnswer}}
-	former := map[string]Log{"/copy": {Member: 3, Cluster: 9, Commit: 5, Members: healthy(2).List}}
-	if r := Recover(nobody, former, "", onMachines("ctl")); len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0], "was removed") {
-		t.Errorf("a data directory of a former member: %+v", r)
-	}
-	stopped := map[string]Log{"/copy": {Member: 3, Cluster: 9, Commit: 5, Members: healthy(3).List}}
-	if r := Recover(nobody, stopped, "", onMachines("ctl")); len(r.Refusals) > 0 || r.Survivors[0].Member != "m3" || !strings.Contains(fmt.Sprint(r.Steps), "ctl http://m3:2379 member add m2") || !strings.Contains(fmt.Sprint(r.Steps), "member update 3 --peer-urls=http://m3:2380") {
-		t.Errorf("only a data directory is left: %+v", r)
-	}
-	stopped["/copy"].Members[1].IsLearner = true
-	if text := fmt.Sprint(Recover(nobody, stopped, "", onMachines("ctl")).Steps); !strings.Contains(text, "member remove 2") || strings.Contains(text, "member add m2") {
-		t.Errorf("with a learner: %s", text)
-	}
-	unknown := func(why cluster.Unknown) change {
-		return func(f *Facts) { f.HasQuorum, f.QuorumUnknown = cluster.Opt[bool]{}, why }
-	}
-	if r := Recover(healthy(3, down(1), down(2), down(3), unknown(cluster.UnknownTLS)), logs, "", onMachines("ctl")); len(r.Refusals) != 1 {
-		t.Errorf("members that reject the certificate: %+v", r)
-	}
-	login := healthy(3, down(1), down(2), down(3), unknown(cluster.UnknownAuth)) // needs a quorum
-	if r := Recover(login, logs, "", onMachines("ctl")); len(r.Refusals) > 0 || len(r.Steps) == 0 {
-		t.Errorf("members that reject the login, with a data directory: %+v", r)
-	}
-	if r := Recover(login, nil, "", onMachines("ctl")); len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0], "reject the login") {
-		t.Errorf("members that reject the login: %+v", r)
-	}
-	if r := Recover(healthy(3, down(1), down(2), down(3), unknown(cluster.UnknownNoAnswer)), logs, "", onMachines("ctl")); len(r.Steps) == 0 || !strings.Contains(r.Steps[0].Text, "not certain") {
-		t.Errorf("members that do not answer: %+v", r)
-	}
-	hostile := healthy(3, down(1), down(2), down(3), quorumLost)
-	hostile.List[0].Name = "m1; reboot"
-	if text := fmt.Sprint(Recover(hostile, logs, "", onMachines("ctl")).Steps); !strings.Contains(text, "'m1; reboot'") {
-		t.Errorf("a name is not quoted: %s", text)
-	}
-	if text := fmt.Sprint(r.Steps); !strings.Contains(text, `my ctl http://m3:2379 get "" --prefix`) || !strings.Contains(text, "my ctl http://m3:2379 member add m2") {
-		t.Errorf("the commands do not begin as they should: %s", text)
-	}
-	if r := Recover(healthy(3), logs, "", onMachines("ctl")); len(r.Refusals) != 1 || len(r.Steps) > 0 {
-		t.Errorf("a cluster with a quorum: %+v", r)
-	}
-	if r := Recover(healthy(3, quorumLost), logs, "", onMachines("ctl")); len(r.Refusals) != 1 {
-		t.Errorf("a running member, and its data directory: %+v", r)
-	}
-	if r := Recover(healthy(2, quorumLost, down(1), down(2)), nil, "", onMachines("ctl")); len(r.Refusals) != 1 {
-		t.Errorf("nothing is left: %+v", r)
-	}
-	if r := Recover(healthy(2, quorumLost, down(1), down(2)), nil, "backup.db", onMachines("ctl")); len(r.Refusals) > 0 || !strings.Contains(r.Lost, "backup.db") {
-		t.Errorf("only a snapshot is left: %+v", r)
-	}
-}
-
 // TestDisarmRequiresSpace: an alarm is disarmed only if every member that may be running is known to have space.
 func TestDisarmRequiresSpace(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -300,8 +238,4 @@ func TestCompactKubernetes(t *testing.T) {
 			t.Errorf("%s: %q", name, p.Advice)
 		}
 	}
-}
-
-func onMachines(ctl string) Machines {
-	return Machines{Ctl: func(endpoints []string) string { return strings.Join(append([]string{ctl}, endpoints...), " ") }, DataDir: "/var/lib/etcd"}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
@@ -33,7 +34,7 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 	}
 
 	// A database does not have the ID of its cluster, but those of the members.
-	members, err := ops.StoredMembers(file)
+	members, err := datadir.Members(file)
 	switch {
 	case err != nil:
 		return Origin{Unknown: "it has no record, and its members cannot be read: " + err.Error()}

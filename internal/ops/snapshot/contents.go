@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
@@ -26,6 +26,9 @@ type Contents struct {
 	tail     string // see [backup.Record]
 	unpacked int64  // size of the database with its hash
 }
+
+// DescribedBy reports whether a record can be about this content. Another tool may have replaced the file.
+func (c Contents) DescribedBy(r backup.Record) bool { return r.SHA256 == "" || r.SHA256 == c.SHA256 }
 
 // Read reads a whole backup, packed or not, and checks its hash. It needs no space on
 // the disk.
@@ -144,8 +147,8 @@ func (c Contents) Members(file, work string) ([]backup.Member, error) {
 		return nil, err
 	}
 	defer done()
-	list, err := ops.StoredMembers(database)
-	return voters(list), err
+	list, err := datadir.Members(database)
+	return Voters(list), err
 }
 
 // Kubernetes reports whether Kubernetes has written to the database in a file. A packed one is
@@ -156,5 +159,5 @@ func (c Contents) Kubernetes(file, work string) (bool, error) {
 		return false, err
 	}
 	defer done()
-	return ops.StoresKubernetes(database)
+	return datadir.StoresKubernetes(database)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
@@ -24,7 +26,7 @@ type Restore struct {
 	// Token distinguishes the new cluster from all others, so that members of the
 	// old one that are still running cannot join it by mistake.
 	Token   string
-	DataDir string // etcd's data directory, which must be empty or not exist
+	DataDir string // etcd's data directory, without a slash at its end
 	// Bump makes revisions continue well above those of the backup, and marks the
 	// old ones as compacted. Clients that watch, such as those of Kubernetes,
 	// then notice that the data went back in time.
@@ -33,18 +35,31 @@ type Restore struct {
 	Copied bool
 	// Unpack is the command that creates File; see [Contents.UnpackCommand].
 	Unpack string
+	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
+	CopyTo string
 }
+
+// WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
+const WhereEtcdutlIs = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
 
 // Steps returns what a person does on the machines of the members.
 func (r Restore) Steps() ([]ops.ManualStep, error) {
-	commands, err := r.Commands()
-	if err != nil {
+	if err := r.checkMembers(); err != nil {
 		return nil, err
 	}
 
 	var steps []ops.ManualStep
 	if r.Unpack != "" {
 		steps = append(steps, ops.ManualStep{Text: "Unpack the backup, which etcdutl cannot do.", Commands: []string{r.Unpack}})
+	}
+
+	if r.CopyTo != "" {
+		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
+		steps = append(steps, ops.ManualStep{
+			Text:     "Copy the database out of the data directory, which a later step moves away.",
+			Commands: []string{"cp " + config.ShellQuote(r.File) + " " + config.ShellQuote(outside)},
+		})
+		r.File = outside
 	}
 
 	stop, start := "On the machine of every member, stop etcd and move any old data away.", "On every machine, start etcd. "
@@ -55,61 +70,93 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 			"Stop all API servers of Kubernetes. " + stop
 		start += "Then start the API servers, and restart controllers, schedulers and kubelets."
 	} else {
-		start += "Then restart programs that watch keys, because revisions went back. If you cannot, begin again with --kubernetes=yes: revisions then continue above the old ones."
+		start += "Then restart programs that watch keys, in case revisions went back. " +
+			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
 	}
 	steps = append(steps, ops.Stop(stop, r.DataDir, pods...))
 
-	// etcdutl refuses a directory that has anything in it, which the mount point of a disk with ext4
-	// always has. fsck creates lost+found again when it needs it.
-	dir, found := config.ShellQuote(r.DataDir), config.ShellQuote(r.DataDir+"/lost+found")
-	empty := fmt.Sprintf("[ ! -d %s ] || rmdir %s", found, found)
 	for i, m := range r.Members {
 		text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there.",
 			m.Name, strings.Join(m.PeerURLs, " "), r.File)
 		if i == 0 {
-			text += " etcdutl is in the release archives of etcd, version 3.5.10 or later."
+			text += " " + WhereEtcdutlIs
 		}
-		steps = append(steps, ops.ManualStep{Text: text, Commands: []string{empty, commands[i], "chown -R --reference=" + dir + " " + dir}})
+		steps = append(steps, ops.ManualStep{Text: text, Commands: r.staged(m)})
 	}
 	return append(steps, ops.Start(start, pods...)), nil
 }
 
-// Commands returns the etcdutl command with which each member creates its data
-// directory, in the order of Members.
-func (r Restore) Commands() ([]string, error) {
-	if len(r.Members) == 0 {
-		return nil, errors.New("no members to restore the cluster to")
-	}
+// Replacing returns the commands that restore one member while its old data is still in place.
+// That moves only if the restore has succeeded.
+func (r Restore) Replacing(m backup.Member) []string {
+	return r.staged(m, "{ "+ops.MoveAway(r.DataDir)+"; }")
+}
 
-	var initial []string
-	for _, m := range r.Members {
-		if m.Name == "" || len(m.PeerURLs) == 0 {
-			return nil, fmt.Errorf("member %q has no name or no peer URL", m.Name)
-		}
-		for _, url := range m.PeerURLs {
-			initial = append(initial, m.Name+"="+url)
-		}
+// staged returns the commands that restore a member below its data directory, run makeRoom, and move
+// the result up. etcdutl refuses a directory that has anything in it, such as the lost+found of a
+// mount point, or the backup itself.
+func (r Restore) staged(m backup.Member, makeRoom ...string) []string {
+	stage := r.DataDir + "/member.restoring"
+	dir, quoted := config.ShellQuote(r.DataDir), config.ShellQuote(stage)
+
+	chain := slices.Concat(
+		[]string{r.command(m, stage), "chown -R --reference=" + dir + " " + quoted},
+		makeRoom,
+		[]string{"mv " + config.ShellQuote(stage+"/member") + " " + dir, "rmdir " + quoted},
+	)
+	return []string{"rm -rf " + quoted, strings.Join(chain, " && ")}
+}
+
+// Commands returns the etcdutl command with which each member creates its data
+// directory, in the order of Members. That must be empty, or not exist.
+func (r Restore) Commands() ([]string, error) {
+	if err := r.checkMembers(); err != nil {
+		return nil, err
 	}
 
 	commands := make([]string, len(r.Members))
 	for i, m := range r.Members {
-		args := []string{
-			"etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", strings.Join(initial, ","),
-			"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir,
-		}
-		if r.Copied {
-			args = append(args, "--skip-hash-check")
-		}
-		if r.Bump {
-			args = append(args, "--bump-revision", fmt.Sprint(revisionBump), "--mark-compacted")
-		}
-
-		for j, arg := range args {
-			args[j] = config.ShellQuote(arg)
-		}
-		commands[i] = strings.Join(args, " ")
+		commands[i] = r.command(m, r.DataDir)
 	}
 	return commands, nil
+}
+
+func (r Restore) checkMembers() error {
+	if len(r.Members) == 0 {
+		return errors.New("no members to restore the cluster to")
+	}
+	for _, m := range r.Members {
+		if m.Name == "" || len(m.PeerURLs) == 0 {
+			return fmt.Errorf("member %q has no name or no peer URL", m.Name)
+		}
+	}
+	return nil
+}
+
+// command returns the etcdutl command that restores one member to a directory.
+func (r Restore) command(m backup.Member, dir string) string {
+	var initial []string
+	for _, member := range r.Members {
+		for _, peer := range member.PeerURLs {
+			initial = append(initial, member.Name+"="+peer)
+		}
+	}
+
+	args := []string{
+		"etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", strings.Join(initial, ","),
+		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", dir,
+	}
+	if r.Copied {
+		args = append(args, "--skip-hash-check")
+	}
+	if r.Bump {
+		args = append(args, "--bump-revision", fmt.Sprint(revisionBump), "--mark-compacted")
+	}
+
+	for i, arg := range args {
+		args[i] = config.ShellQuote(arg)
+	}
+	return strings.Join(args, " ")
 }
 
 // unpackers are the commands that write a packed file to standard output.

@@ -109,11 +109,11 @@ func (s source) members(ctx context.Context) []backup.Member {
 	if failure != nil {
 		return nil
 	}
-	return voters(list.Members)
+	return Voters(list.Members)
 }
 
-// voters returns the voting members that have a name, by name.
-func voters(list []cluster.ListedMember) []backup.Member {
+// Voters returns the voting members that have a name, by name.
+func Voters(list []cluster.ListedMember) []backup.Member {
 	var members []backup.Member
 	for _, m := range list {
 		if m.Name != "" && !m.IsLearner {

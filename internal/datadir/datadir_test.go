@@ -1,4 +1,4 @@
-package ops
+package datadir
 
 import (
 	"bytes"
@@ -14,7 +14,6 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -92,16 +91,14 @@ func TestDamagedDataDir(t *testing.T) {
 		"bad database":   {map[string][]byte{oldest: whole, "snap/db": make([]byte, 1<<15)}, "db is damaged", false},
 	} {
 		dir := dataDirWith(t, 0, c.files)
-		l, err := ReadDataDir(dir)
+		l, err := Read(dir, t.TempDir())
 		etcdtest.OK(t, err)
-		if !strings.Contains(l.Damage, c.damage) || c.damage == "" && (l.Damage != "" || l.Commit != 9) {
+		if !strings.Contains(l.Damage, c.damage) || c.damage == "" && (l.Damage != "" || l.Log.Commit != 9) {
 			t.Errorf("%s: %+v", name, l)
 		}
 
-		r := Recover(Facts{}, map[string]Log{dir: l}, "", onMachines("ctl"))
-		damaged := c.damage != ""
-		if (len(r.Survivors) == 0) != damaged || (r.Database != "") != (damaged && c.database) || (len(r.Refusals) == 0) != c.database {
-			t.Errorf("%s: %+v", name, r)
+		if (l.Database != nil) != c.database {
+			t.Errorf("%s: the database is %+v", name, l.Database)
 		}
 	}
 }
@@ -122,9 +119,9 @@ func TestLogBehindDatabase(t *testing.T) {
 		"tail overwritten":     {logOf(entry(9), entry(10), entry(9), committedNine), 10, true},
 		"lost after snapshot":  {logOf(snapshotAtFive, committedNine), 6, true},
 	} {
-		l, err := ReadDataDir(dataDirWith(t, c.applied, map[string][]byte{oldest: c.log, snapAtFive: snap}))
+		l, err := Read(dataDirWith(t, c.applied, map[string][]byte{oldest: c.log, snapAtFive: snap}), t.TempDir())
 		etcdtest.OK(t, err)
-		if (l.Damage != "") != c.damaged || l.Database == "" {
+		if (l.Damage != "") != c.damaged || l.Database == nil {
 			t.Errorf("%s: %+v", name, l)
 		}
 	}
@@ -132,35 +129,27 @@ func TestLogBehindDatabase(t *testing.T) {
 
 // The files of a real member are intact, unless its log is from an earlier time.
 func TestOlderLogOfEtcd(t *testing.T) {
-	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
-		t.Run(release, func(t *testing.T) {
-			t.Parallel()
-			o := etcdtest.Options{Members: 1}
-			if release != "3.7" {
-				o.Binary = etcdtest.OtherRelease(t, release)
-			}
-			c := etcdtest.New(t, o)
-			m := c.Member(0)
-			file := filepath.Join(m.DataDir(), "member", oldest)
-			f, err := os.Open(file)
-			etcdtest.OK(t, err)
-			earlier, err := io.ReadAll(io.LimitReader(f, 1<<20))
-			etcdtest.OK(t, errors.Join(err, f.Close()))
+	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
+		m := c.Member(0)
+		file := filepath.Join(m.DataDir(), "member", oldest)
+		f, err := os.Open(file)
+		etcdtest.OK(t, err)
+		earlier, err := io.ReadAll(io.LimitReader(f, 1<<20))
+		etcdtest.OK(t, errors.Join(err, f.Close()))
 
-			etcdtest.OK(t, c.Put(t.Context(), 20, 10))
-			_, err = c.Client(t).Defragment(t.Context(), c.Endpoints()[0]) // It saves the database.
-			etcdtest.OK(t, err)
-			etcdtest.OK(t, m.Kill())
-			if l, err := ReadDataDir(m.DataDir()); err != nil || l.Damage != "" || l.Applied < 20 {
-				t.Errorf("as it was left: %+v, %v", l, err)
-			}
+		etcdtest.OK(t, c.Put(t.Context(), 20, 10))
+		_, err = c.Client(t).Defragment(t.Context(), c.Endpoints()[0]) // It saves the database.
+		etcdtest.OK(t, err)
+		etcdtest.OK(t, m.Kill())
+		if l, err := Read(m.DataDir(), t.TempDir()); err != nil || l.Damage != "" || l.Database.Applied < 20 {
+			t.Errorf("as it was left: %+v, %v", l, err)
+		}
 
-			etcdtest.OK(t, os.WriteFile(file, earlier, 0o600))
-			if l, err := ReadDataDir(m.DataDir()); err != nil || !strings.Contains(l.Damage, "skip new writes") {
-				t.Errorf("with the earlier log: %+v, %v", l, err)
-			}
-		})
-	}
+		etcdtest.OK(t, os.WriteFile(file, earlier, 0o600))
+		if l, err := Read(m.DataDir(), t.TempDir()); err != nil || !strings.Contains(l.Damage, "skip new writes") {
+			t.Errorf("with the earlier log: %+v, %v", l, err)
+		}
+	})
 }
 
 // What this machine cannot read says nothing about the member. A link to itself fails even for root.
@@ -171,7 +160,7 @@ func TestUnreadableIsNotDamaged(t *testing.T) {
 		etcdtest.OK(t, os.RemoveAll(file))
 		etcdtest.OK(t, os.Symlink(file, file))
 
-		if l, err := ReadDataDir(dir); err == nil || !strings.Contains(err.Error(), file) {
+		if l, err := Read(dir, t.TempDir()); err == nil || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v, damage %q", name, err, l.Damage)
 		}
 	}
@@ -180,39 +169,7 @@ func TestUnreadableIsNotDamaged(t *testing.T) {
 func TestDataDirIsNoPattern(t *testing.T) {
 	dir := dataDirWith(t, 0, map[string][]byte{oldest: logOf(committedNine)})
 	etcdtest.OK(t, os.Rename(dir, dir+"[1]"))
-	if l, err := ReadDataDir(dir + "[1]"); err != nil || l.Commit != 9 {
+	if l, err := Read(dir+"[1]", t.TempDir()); err != nil || l.Log.Commit != 9 {
 		t.Errorf("%+v, %v", l, err)
-	}
-}
-
-// Only the log has the cluster ID.
-func TestForeignDatabase(t *testing.T) {
-	bare := func(ids ...cluster.ID) Log {
-		l := Log{Damage: "no log", Database: "db", Applied: 9}
-		for _, id := range ids {
-			l.Members = append(l.Members, cluster.ListedMember{ID: id})
-		}
-		return l
-	}
-	intact := Log{Cluster: 7, Member: 1, Commit: 5, Members: bare(1, 2).Members}
-
-	for name, c := range map[string]struct {
-		list    []cluster.ListedMember
-		logs    map[string]Log
-		refused bool
-	}{
-		"alone":              {nil, map[string]Log{"a": bare(8)}, false},
-		"a member replaced":  {nil, map[string]Log{"a": bare(1, 2), "b": bare(2, 3)}, false},
-		"two databases":      {nil, map[string]Log{"a": bare(1, 2), "b": bare(8, 9)}, true},
-		"beside a log":       {nil, map[string]Log{"a": bare(8), "b": intact}, true},
-		"beside its own log": {nil, map[string]Log{"a": bare(2), "b": intact}, false},
-		"beside a list":      {intact.Members, map[string]Log{"a": bare(8)}, true},
-		"no members":         {nil, map[string]Log{"a": bare(), "b": bare(1)}, true},
-	} {
-		var f Facts
-		f.List = c.list
-		if r := Recover(f, c.logs, "", onMachines("ctl")); (len(r.Refusals) > 0) != c.refused {
-			t.Errorf("%s: %q", name, r.Refusals)
-		}
 	}
 }

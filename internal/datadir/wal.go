@@ -1,4 +1,4 @@
-package ops
+package datadir
 
 import (
 	"bufio"
@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/wire"
 )
 
 // The write-ahead log of etcd, in member/wal below the data directory. Each
@@ -39,21 +40,33 @@ var (
 	errTorn = errors.New("an incomplete record")
 )
 
+// Log is what a member's write-ahead log holds, up to the first damage.
+type Log struct {
+	Member, Cluster cluster.ID // 0 if the log is missing, or damaged at its beginning
+	Term            uint64
+	// Commit is the last raft entry that the log records as committed. etcd does not sync the log if
+	// only this index changes, so after a crash, later entries may have been acknowledged, too.
+	Commit      uint64
+	First, Last uint64 // raft indexes: where the oldest file begins, and the last entry
+	// Writes are the entries that ask for a change, and that the database has not applied.
+	Writes []Write
+	// Damage says why the log cannot be read to its end.
+	Damage string
+}
+
 // wal is what has been read of a write-ahead log.
 type wal struct {
 	Log
 
+	applied   uint64 // the last entry in the database
 	checksum  uint32
-	first     uint64 // raft index at which the oldest file begins
-	last      uint64 // index of the last raft entry
 	snapshots []raftSnapshot
 }
 
 type raftSnapshot struct{ term, index uint64 }
 
-// logFiles returns the files of the log in a data directory, oldest first.
+// logFiles returns the files of the log in a directory, oldest first.
 func logFiles(dir string) (names []string, err error) {
-	dir = filepath.Join(dir, "member", "wal")
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
@@ -75,7 +88,7 @@ func (w *wal) readFiles(names []string) error {
 			continue // etcd also passes over other names
 		}
 		if i == 0 {
-			w.first = index
+			w.First = index
 		}
 
 		f, err := os.Open(name)
@@ -89,7 +102,7 @@ func (w *wal) readFiles(names []string) error {
 			return err
 		}
 		if err != nil && (i < len(names)-1 || !errors.Is(err, errTorn)) {
-			w.Damage = fmt.Sprintf("member/wal/%s is damaged after raft entry %d (%v)", filepath.Base(name), w.Commit, err)
+			w.Damage = fmt.Sprintf("member/wal/%s is damaged after raft entry %d (%v)", filepath.Base(name), w.Last, err)
 			return nil
 		}
 	}
@@ -171,8 +184,14 @@ func (w *wal) apply(record []byte) error {
 		who, _ := numbers(data)
 		w.Member, w.Cluster = cluster.ID(who[1]), cluster.ID(who[2])
 	case recordEntry: // It replaces all entries from its index on.
-		entry, _ := numbers(data)
-		w.last = entry[3]
+		entry, request := numbers(data)
+		w.Last = entry[3]
+		for len(w.Writes) > 0 && w.Writes[len(w.Writes)-1].Index >= w.Last {
+			w.Writes = w.Writes[:len(w.Writes)-1]
+		}
+		if w.Last > w.applied {
+			w.Writes = appendWrite(w.Writes, w.Last, entry[1], request)
+		}
 	case recordState:
 		state, _ := numbers(data)
 		w.Term, w.Commit = state[1], state[3]
@@ -204,4 +223,17 @@ func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 		}
 	}
 	return 0, nil
+}
+
+// numbers returns the first integer fields of a protobuf by field number, and its last bytes field.
+func numbers(message []byte) (fields [4]uint64, data []byte) {
+	for f := range wire.Fields(message) {
+		switch {
+		case f.Bytes != nil:
+			data = f.Bytes
+		case int(f.Number) < len(fields):
+			fields[f.Number] = f.Integer
+		}
+	}
+	return fields, data
 }

@@ -1,0 +1,119 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// rank sorts sources by what a recovery from them keeps, the most first. It goes by the raft index,
+// because that also counts leases, users and what a member has only in its log. Whether two indexes
+// can be compared at all is up to [conflict].
+func rank(sources []*Source) {
+	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
+	index := func(s *Source) uint64 {
+		if s.Index == nil {
+			return 0
+		}
+		return *s.Index
+	}
+
+	slices.SortStableFunc(sources, func(a, b *Source) int {
+		return cmp.Or(
+			cmp.Compare(index(b), index(a)),
+			cmp.Compare(a.method, b.method),
+			cmp.Compare(slices.Index(kinds, a.Kind), slices.Index(kinds, b.Kind)),
+		)
+	})
+}
+
+// conflict says why other is not known to be an earlier or later state of the same history as the
+// chosen source; "" if it is.
+func conflict(chosen, other *Source, difference Difference) string {
+	if other.Revision == nil && !other.hasWholeLog() {
+		return fmt.Sprintf("%v cannot be read, and may have later data (%s)", other, other.Damage)
+	}
+	if why := foreign(chosen, other); why != "" {
+		return why
+	}
+
+	// A restore begins the raft log anew, and keeps the revisions.
+	if outruns(chosen, other) || outruns(other, chosen) {
+		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
+			"the cluster was restored or created again between them, or one has lost data",
+			other, *other.Revision, other.applied, chosen, *chosen.Revision, chosen.applied)
+	}
+
+	switch revision, err := difference(chosen, other); {
+	case err != nil && chosen.id != 0 && chosen.id == other.id && *chosen.Revision == *other.Revision:
+		// This is a member beside its own directory, and the operator may not read its keys.
+	case err != nil:
+		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err)
+	case revision != 0:
+		return fmt.Sprintf("%v and %v differ at revision %d: they have different histories, or one is damaged", other, chosen, revision)
+	}
+	return ""
+}
+
+// foreign says what shows that two sources may be of different clusters; "" if nothing does. A
+// database does not have the ID of its cluster, but those of the members.
+func foreign(a, b *Source) string {
+	if a.ClusterID != "" && b.ClusterID != "" {
+		if a.ClusterID == b.ClusterID {
+			return ""
+		}
+		return fmt.Sprintf("%v belongs to cluster %s, and %v to another cluster, %s", b, b.ClusterID, a, a.ClusterID)
+	}
+
+	knows := func(m cluster.ListedMember) bool {
+		return m.ID != 0 && (m.ID == a.id || cluster.Listed(a.members, m.ID).ID != 0)
+	}
+	if knows(cluster.ListedMember{ID: b.id}) || slices.ContainsFunc(b.members, knows) {
+		return ""
+	}
+	return fmt.Sprintf("%v has no member in common with %v, so it may belong to another cluster", b, a)
+}
+
+// outruns reports whether a has more revisions than b without having applied more raft entries, which
+// cannot happen within one history.
+func outruns(a, b *Source) bool {
+	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.applied <= b.applied
+}
+
+// objection says what a source of the same history shows against the chosen one; "" for nothing.
+func (p *planner) objection(s *Source) string {
+	switch chosen := p.chosen; {
+	case s == chosen && s.Doubt != "":
+		return fmt.Sprintf("the data in %v may be wrong: %s", s, s.Doubt)
+	case chosen.Kind == RunningMember && s.id == chosen.id && s.Damage != "":
+		return fmt.Sprintf("%v may not start again, because %v is damaged: "+
+			"before you stop it, save its data with etcdctl snapshot save, and give that file too", chosen, s)
+	case s.dir != nil && s.dir.Rebuildable() && s.dir.Log.Commit > *chosen.Index:
+		return fmt.Sprintf("the log in %v has later data: move its damaged member/snap/db away, and run this command again", s)
+	}
+	return ""
+}
+
+// unseenMembers reports whether a member is known to run and reject the login, while no source shows its data.
+func (p *planner) unseenMembers() bool {
+	if p.Facts.QuorumUnknown != cluster.UnknownAuth {
+		return false
+	}
+
+	for _, m := range p.members() {
+		rejects := func(e cluster.EndpointFailure) bool {
+			return e.Failure.Reason == cluster.ReasonAuth && advertises(m, e.Endpoint)
+		}
+		shows := func(s *Source) bool { return s.id == m.ID || (s.id == 0 && s.dir != nil) }
+		if slices.ContainsFunc(p.Facts.Failed, rejects) && !slices.ContainsFunc(p.Sources, shows) {
+			return true
+		}
+	}
+	return !slices.ContainsFunc(p.Sources, (*Source).ofMember)
+}
+
+func advertises(m cluster.ListedMember, endpoint string) bool {
+	return slices.ContainsFunc(m.ClientURLs, func(url string) bool { return cluster.SameEndpoint(url, endpoint) })
+}
