@@ -2,6 +2,7 @@ package drill
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -145,6 +146,70 @@ var quorumDrills = []Drill{{
 		s.Recovered(3)
 	},
 }, {
+	Name: "the disk of one member is left, and the new machines have other addresses",
+	Run: func(s *Site) {
+		s.Machine(2).Run("systemctl stop etcd", "cp -a /var/lib/etcd/member 'old disk'")
+		s.Move()
+
+		carryOut(s, s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir='old disk' "+
+			"--initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380"))
+		s.Recovered(3)
+	},
+}, {
+	Name:    "the backup lies in the data directory",
+	Options: etcdtest.Options{Members: 1},
+	Run: func(s *Site) {
+		for _, file := range []string{"/var/lib/etcd/saved.db", "/var/lib/etcd/member/saved.db"} {
+			m1 := s.Machine(1)
+			m1.Run("etcdctl snapshot save "+file, "etcdctl del --prefix "+Prefix)
+
+			carryOut(s, m1.Run("etcd-monitor ctl snapshot restore --data-dir=/var/lib/etcd/ "+file))
+			s.Recovered(1)
+		}
+	},
+}, {
+	Name:    "the later backup has the same IDs, but another history",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("systemctl stop etcd", "cp -a /var/lib/etcd/member clone", "systemctl start etcd")
+		m1.Run("for i in {1..9}; do etcdctl put branch abandoned; done", "etcd-monitor ctl snapshot save other.db")
+		m1.Lose()
+		m1.Run("mv clone /var/lib/etcd/member", "systemctl start etcd", "etcdctl put branch current")
+		m1.Run("etcdctl member add m2 --peer-urls=http://" + freeport.For(s.T)) // which ends the quorum
+
+		s.Shows(m1.Refused("etcd-monitor ctl repair quorum --snapshot=missing.db"), "missing.db: no such file")
+		refusal := m1.Refused("etcd-monitor ctl repair quorum --snapshot=other.db --data-dir=/var/lib/etcd")
+		s.Shows(refusal, "m1 and the backup other.db differ at revision 3", m1.DataDir()+" and the backup other.db differ")
+
+		carryOut(s, m1.Run(Printed(refusal)[1]))
+		s.Recovered(1)
+		s.Shows(m1.Run("etcdctl get branch"), "current")
+	},
+}, {
+	Name:    "a learner has crashed before it saved its database",
+	Options: etcdtest.Options{Members: 1, Learners: 1},
+	Run: func(s *Site) {
+		m1, m2 := s.Machine(1), s.Machine(2)
+		const arrived = "ETCDCTL_ENDPOINTS=https://10.0.0.2:2379 etcdctl get --consistency=s late | grep late"
+		m2.Run("systemctl stop etcd", "cp /var/lib/etcd/member/snap/db early.db", "systemctl start etcd")
+		m1.Run("etcdctl put late value")
+		m1.Repeat(arrived)
+		m1.Lose()
+		m2.Run("systemctl stop etcd", "mv early.db /var/lib/etcd/member/snap/db")
+
+		const repair = "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd"
+		s.Shows(m2.Run(repair), " late", "start etcd on that directory as usual")
+		m2.Run("systemctl start --no-block etcd")
+		m2.Repeat("grep -q late /var/lib/etcd/member/snap/db")
+		m2.Run("systemctl stop etcd")
+
+		carryOut(s, m2.Run(repair))
+		s.Recovered(2)
+		m1.Run(arrived)
+	},
+}, {
 	Name:    "a backup is restored with etcdutl, with authentication",
 	Follows: []string{withEtcdutl},
 	Options: secured,
@@ -171,9 +236,9 @@ func recoverFromDataDir(s *Site) {
 	s.Machine(2).Lose()
 	s.Machine(3).Lose()
 
-	// The directory of the running member itself has a locked database, and so no member list.
+	// The directory of the running member itself has a locked database.
 	printed := s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
-	s.Shows(printed, " member add ")
+	s.Shows(printed, " member add m2 ")
 
 	carryOut(s, s.Machine(1).Follow(fromDataDir))
 	s.Recovered(3)
@@ -181,22 +246,28 @@ func recoverFromDataDir(s *Site) {
 
 var (
 	namedMachine = regexp.MustCompile(`^On (?:the machine of )?m(\d)`)
+	survivor     = regexp.MustCompile(`than that of m(\d)`)
 	addedMember  = regexp.MustCompile(` member add m(\d) `)
 )
 
 // carryOut runs the steps that `repair quorum` or `snapshot restore` has printed, each on the
-// machines that its text names. The survivor, if there is one, is m1.
-func carryOut(s *Site, printed string) {
+// machines that its text names. It returns the machine of the survivor, or else that of m1.
+func carryOut(s *Site, printed string) (origin *Machine) {
 	s.T.Helper()
 	numbered := func(match []string) *Machine { return s.Machine(int(match[1][0] - '0')) }
 
+	origin = s.Machine(1)
+	if named := survivor.FindStringSubmatch(printed); named != nil {
+		origin = numbered(named)
+	}
+
 	for _, step := range Steps(printed) {
-		machines := s.Machines()[:1]
+		machines := []*Machine{origin}
 		switch named := namedMachine.FindStringSubmatch(step.Text); {
 		case named != nil:
 			machines = []*Machine{numbered(named)}
 		case strings.Contains(step.Text, "every other machine"):
-			machines = s.Machines()[1:]
+			machines = slices.Delete(s.Machines(), origin.Index(), origin.Index()+1)
 		case strings.Contains(step.Text, "every m"):
 			machines = s.Machines()
 		}
@@ -211,4 +282,5 @@ func carryOut(s *Site, printed string) {
 			}
 		}
 	}
+	return origin
 }

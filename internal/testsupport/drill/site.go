@@ -76,7 +76,8 @@ func (s *Site) Move() {
 // openShell prepares the shell as the first page of the runbooks says.
 func (s *Site) openShell() {
 	s.T.Helper()
-	clients, err := buildtest.Script(s.T.Context(), "etcd-versions.sh", "--clients", s.Release)
+	release := max(s.Release, "3.5") // etcd 3.4 has no etcdutl.
+	clients, err := buildtest.Script(s.T.Context(), "etcd-versions.sh", "--clients", release)
 	etcdtest.OK(s.T, err)
 	exporter, err := buildExporter()
 	etcdtest.OK(s.T, err)
