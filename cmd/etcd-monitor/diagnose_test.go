@@ -52,7 +52,10 @@ func TestDiagnose(t *testing.T) {
 	etcdtest.OK(t, c.Member(2).Restart(t.Context()))
 
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
-	diagnosis(t, exitUnhealthy, at, "NOSPACE", "compact --physical ", "etcdctl alarm disarm", "export ETCDCTL_ENDPOINTS=http")
+	report := diagnosis(t, exitUnhealthy, at, "NOSPACE", "etcd-monitor ctl "+at+" repair nospace\n")
+	if strings.Contains(report, "alarm disarm") || strings.Contains(report, "compact --physical") {
+		t.Error("the report has a second plan, without the checks of the repair")
+	}
 
 	etcdtest.OK(t, c.Member(1).Kill())
 	etcdtest.OK(t, c.Member(2).Kill())

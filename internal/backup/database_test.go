@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -211,6 +212,35 @@ func TestUnclearArchives(t *testing.T) {
 		}
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
+
+// The limits are those of the whole file, however it is nested and whatever its database claims.
+func TestNestedBombs(t *testing.T) {
+	suite.Long(t, "unpacks more than a gigabyte")
+	zeros := zstandard(make([]byte, 1<<20))
+	padded := func(head []byte, mib int) []byte { return append(zstandard(head), bytes.Repeat(zeros, mib)...) }
+
+	var header bytes.Buffer
+	if err := tar.NewWriter(&header).WriteHeader(&tar.Header{Name: "zeros", Size: 300 << 20}); err != nil {
+		t.Fatal(err)
+	}
+	archive := padded(header.Bytes(), 301)
+	endless := database(t, false, "key", "lease")[:4096]
+	binary.NativeEndian.PutUint64(endless[56:], 1<<39) // This is the number of its pages.
+
+	for want, file := range map[string][]byte{
+		"limit of 512 MiB": zipped("a.tar.zst", archive, "b.tar.zst", archive),
+		"limit of 2 GiB":   zstandard(padded(endless, 3000)),
+	} {
+		d, err := FindDatabase(bytes.NewReader(file), int64(len(file)))
+		if err == nil {
+			_, err = io.Copy(io.Discard, d)
+			d.Close()
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want the %s", err, want)
 		}
 	}
 }

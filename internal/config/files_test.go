@@ -148,6 +148,7 @@ func TestParseTargets(t *testing.T) {
 		"- targets: [a:1":              "t.yml:2:1: invalid YAML",
 		"targets: [a:1]":               "t.yml:1:1: expected a list of groups with targets, got a mapping",
 		"[]":                           "t.yml:1:1: it contains no targets",
+		"null":                         "t.yml:1:1: it contains no targets",
 		"- {}":                         "t.yml:1:1: it contains no targets",
 		"- targets: a:1":               `t.yml:1:12: [0].targets: expected a list of strings, got "a:1"`,
 		"- targets: [1]":               `t.yml:1:13: [0].targets[0]: expected a string, got "1" without quotes`,
@@ -159,6 +160,19 @@ func TestParseTargets(t *testing.T) {
 	} {
 		if _, err := ParseTargets("t.yml", []byte(text), false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestNullInTargets(t *testing.T) {
+	for _, text := range []string{
+		`[{"targets": ["a:1"], "labels": null}]`,
+		`[{"targets": ["a:1"], "labels": {"zone": null}}]`,
+		`[{"targets": null}, null, {"targets": [null, "a:1"]}]`,
+		"- targets: [a:1]\n  labels:\n- targets: ~\n",
+	} {
+		if got, err := ParseTargets("t.yml", []byte(text), false); !slices.Equal(got, []string{"http://a:1"}) {
+			t.Errorf("%s: %v, %v", text, got, err)
 		}
 	}
 }

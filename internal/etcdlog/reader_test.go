@@ -60,6 +60,8 @@ func TestWrappers(t *testing.T) {
 			`{"log":` + strconv.Quote(line+"\n") + `,"time":"` + isoTime + `"}`:            "",
 			`{"_HOSTNAME":"h","MESSAGE":` + strconv.Quote(line) + `}`:                      "h",
 			`{"_HOSTNAME":"h","MESSAGE":` + string(array) + `}`:                            "h",
+			`{"_HOSTNAME":null,"MESSAGE":` + strconv.Quote(line) + `}`:                     "",
+			`{"msg":null,"log":null,"message":` + strconv.Quote(line) + `}`:                "",
 			"\xff\xfe" + strings.Join(strings.Split(line, ""), "\x00") + "\x00":            "",
 		} {
 			got, counts, err := read(strings.NewReader(log))

@@ -36,15 +36,15 @@ func TestWhyTheAlarmStays(t *testing.T) {
 		facts Facts
 		want  []string
 	}{
-		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{"`CTL del --prefix PREFIX`", again}},
+		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{"`CTL del --prefix PREFIX`", "--config-file", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Give those up", again}},
 		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "`CTL member remove m2`", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
 		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2 the flag --quota-backend-bytes=419430400", again}},
 		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
-		{"the others have no quota", 0, healthy(2, quota(1, math.Inf(1)), sized(399, 399, 1, 2)), []string{"--quota-backend-bytes=-1"}},
-		{"an unknown quota", 0, healthy(1, func(f *Facts) { clear(f.Quotas) }), []string{"`CTL alarm disarm`"}},
+		{"the others have no quota", 0, healthy(2, quota(1, math.Inf(1)), sized(399, 399, 1, 2)), []string{"--quota-backend-bytes=-1", "--config-file"}},
+		{"an unknown quota", 0, healthy(1, func(f *Facts) { clear(f.Quotas) }), []string{"--allow-outage --db-quota-bytes=SIZE`"}},
 	} {
 		c.facts.Ctl = func([]string) string { return "CTL" }
 		err := c.facts.checkSpace(RepairNoSpace{Keep: c.keep, Outage: true})

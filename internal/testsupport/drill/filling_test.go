@@ -129,6 +129,15 @@ func withoutVariables(s *Site, m *Machine) string {
 	return "etcd-monitor ctl --endpoints=" + m.ClientURL()
 }
 
+// diagnosedRepair returns the first command that diagnose advises under NOSPACE, which must be the repair.
+func diagnosedRepair(m *Machine, flags ...string) string {
+	m.site.T.Helper()
+	commands := Printed(m.Diagnose("EtcdAlarmActive", flags...))
+	commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "export ") })
+	m.site.Shows(commands[0], "repair nospace")
+	return commands[0]
+}
+
 var backticks = regexp.MustCompile("`([^`]+)`")
 
 // quoted returns the commands in the sentences of an output that match the expression.

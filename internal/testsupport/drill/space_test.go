@@ -170,11 +170,11 @@ var noSpaceAsPrinted = []Drill{{
 		relieved(s, 1)
 	},
 }, {
-	Name:    "NOSPACE of a member with a smaller quota, as the refusal says",
+	Name:    "NOSPACE of a member with a smaller quota, as diagnose and the refusal say",
 	Options: oneIsSmall,
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, newKeys), s.Machine(3)
-		refusal := m1.Refused("etcd-monitor ctl repair nospace")
+		refusal := m1.Refused(diagnosedRepair(m1))
 		lacks(s, refusal, "current keys", "del --prefix")
 
 		m3.Configure(s.Find(refusal, `host of m3 the flag (\S+),`))
@@ -190,7 +190,8 @@ var noSpaceAsPrinted = []Drill{{
 		refusal := m1.Refused("etcd-monitor ctl --config.file=monitor.yml repair nospace")
 		again := quoted(s, refusal, "repair nospace")
 		if s.Release == "3.5" { // Only its metrics have the quota.
-			again = quoted(s, m1.Refused(again[0]), "alarm disarm")
+			s.Set("SIZE", "16MiB")
+			again = quoted(s, m1.Refused(again[0]), "--db-quota-bytes")
 		}
 
 		m1.Run(again...)
@@ -205,7 +206,9 @@ var noSpaceAsPrinted = []Drill{{
 		s.Shows(m1.Diagnose("EtcdAlarmActive"), "Add the client URL of a voting member")
 		m1.Run("export ETCDCTL_ENDPOINTS=$ETCDCTL_ENDPOINTS," + m1.ClientURL())
 
-		learner.Run(Printed(m1.Diagnose("EtcdAlarmActive"))...)
+		refusal := m1.Refused(diagnosedRepair(m1))
+		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
+		learner.Run(quoted(s, refusal, "^(systemctl|etcdutl|chown)|repair nospace")...)
 		relieved(s, 1)
 	},
 }, {
@@ -216,11 +219,7 @@ var noSpaceAsPrinted = []Drill{{
 		m1.Run("etcd-monitor ctl compact --keep-revisions=0")
 		m3.Crash()
 
-		for _, command := range Printed(m1.Diagnose("EtcdAlarmActive")) {
-			if !strings.HasPrefix(command, "systemctl status") { // That reports the crash, by failing.
-				m1.Run(command)
-			}
-		}
+		m1.Run(quoted(s, m1.Refused(diagnosedRepair(m1)), "repair nospace")...)
 		etcdtest.OK(s.T, write(s, sameKeys, writeSize))
 		m1.Run("etcd-monitor ctl member remove m3")
 		relieved(s, 2)
@@ -230,9 +229,10 @@ var noSpaceAsPrinted = []Drill{{
 	Options: limited(twoLogins),
 	Run: func(s *Site) {
 		m1 := overflow(s, sameKeys)
-		withBackups(s, writeLogins(s)+", "+operationsLogin+", metrics_urls: [http://"+freeport.For(s.T)+"]")
+		withBackups(s, writeLogins(s)+", "+operationsLogin+", db_quota_bytes: 16MiB, metrics_urls: [http://"+freeport.For(s.T)+"]")
 
-		m1.Run(Printed(m1.Diagnose("EtcdAlarmActive", "--config.file=monitor.yml"))...)
+		refusal := m1.Refused(diagnosedRepair(m1, "--config.file=monitor.yml"))
+		m1.Run(quoted(s, refusal, "repair nospace")...)
 		relieved(s, 1)
 	},
 }, {
@@ -242,21 +242,9 @@ var noSpaceAsPrinted = []Drill{{
 		m1 := overflow(s, sameKeys)
 		removeThird(s)
 
-		m1.Run(Printed(m1.Diagnose("EtcdAlarmActive"))...)
+		m1.Run(diagnosedRepair(m1))
 		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
 		relieved(s, 2)
-	},
-}, {
-	Name:    "NOSPACE of a member with a smaller quota, as diagnose says",
-	Options: oneIsSmall,
-	Run: func(s *Site) {
-		m1, m3 := overflow(s, newKeys), s.Machine(3)
-		report := m1.Diagnose("EtcdAlarmActive")
-		lacks(s, report, "current keys")
-
-		m3.Configure(s.Find(report, `(--quota-backend-bytes=\d+)`))
-		m3.Run(Printed(report)...)
-		relieved(s, 3)
 	},
 }}
 

@@ -41,6 +41,11 @@ func (c *Cluster) Snapshot(ctx context.Context) (string, error) {
 // given ones must be a majority. The others are left alone: if they are
 // running, they stay in the old cluster.
 func (c *Cluster) Restore(ctx context.Context, path string, indices ...int) error {
+	return c.RestoreBumped(ctx, path, 0, indices...)
+}
+
+// RestoreBumped is [Cluster.Restore] with etcdutl's --bump-revision and --mark-compacted, unless bump is 0.
+func (c *Cluster) RestoreBumped(ctx context.Context, path string, bump uint64, indices ...int) error {
 	if err := c.check(indices...); err != nil {
 		return err
 	}
@@ -56,6 +61,7 @@ func (c *Cluster) Restore(ctx context.Context, path string, indices ...int) erro
 		return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
 			SnapshotPath: path, Name: m.name, OutputDataDir: m.dataDir,
 			PeerURLs: []string{m.PeerURL()}, InitialCluster: c.initialCluster(), InitialClusterToken: c.token,
+			RevisionBump: bump, MarkCompacted: bump > 0,
 		})
 	})
 	if err != nil {

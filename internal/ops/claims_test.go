@@ -1,0 +1,43 @@
+package ops
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A plan claims only what follows from the facts.
+func TestClaimsOfPlans(t *testing.T) {
+	nested := func(f *Facts) {
+		f.Prefixes = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
+	}
+	unknownQuotas := func(f *Facts) { clear(f.Quotas) }
+	uncompared := func(f *Facts) { f.Data = &Comparison{Alarm: true} }
+
+	for name, c := range map[string]struct {
+		do          Operation
+		facts       Facts
+		want, wrong string
+	}{
+		"the revisions to keep were compacted before": {
+			do: CompactHistory{Keep: 49_500}, facts: healthy(3),
+			want: "before 1000 were already removed", wrong: "49500 are kept",
+		},
+		"the full member may be the one that is down": {
+			do: RepairNoSpace{}, facts: healthy(3, full, sized(9, 8, 1, 2), down(3)),
+			want: "m3 is down", wrong: "outlived",
+		},
+		"one prefix contains another": {do: RepairNoSpace{}, facts: healthy(3, full, nested), wrong: "current keys"},
+		"the quota is unknown":        {do: RepairNoSpace{}, facts: healthy(3, full, unknownQuotas), want: "--db-quota-bytes"},
+		"no member was compared": {
+			do: RepairCorrupt{}, facts: healthy(3, corrupt, uncompared),
+			want: "could not be compared", wrong: "has the same data",
+		},
+	} {
+		p := c.do.Plan(c.facts)
+		text := strings.Join(slices.Concat(p.Refusals, p.Advice), "\n")
+		if !strings.Contains(text, c.want) || (c.wrong != "" && strings.Contains(text, c.wrong)) {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+}
