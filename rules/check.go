@@ -2,10 +2,13 @@ package rules
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -13,14 +16,63 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 )
 
+const (
+	// maxDuration is for what no other limit counts, such as regular expressions and the analysis of
+	// HTML templates. Real files take a fraction of a second.
+	maxDuration = 10 * time.Second
+	// maxProblems is needed because aliases repeat a mistake.
+	maxProblems = 1000
+	// maxKey is how many characters of a key the paths below it repeat.
+	maxKey = 100
+)
+
 // checker collects the problems of a file.
 type checker struct {
 	file     string
 	problems config.Problems
+	trial    *trial // nil after a template has failed it
+}
+
+// finish runs the checks of a file that has been read, and returns its problems. If they take too
+// long, they are left behind, and the checker must not be used again.
+func (c *checker) finish(checks func(context.Context)) error {
+	ctx, cancel := context.WithTimeout(context.Background(), maxDuration)
+	defer cancel()
+
+	_, err := textfile.Await(ctx, func() (struct{}, error) {
+		checks(ctx)
+		return struct{}{}, cmp.Or(ctx.Err(), c.err())
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		late := checker{file: c.file}
+		late.fail(nil, "", "checking it and its templates exceeds the limit of %s", maxDuration)
+		return late.err()
+	}
+	return err
+}
+
+// try reports whether the template of a node is known to stay within the limits. After one that
+// does not, no other is tried: many may call the same one, and each would use up the limits.
+func (c *checker) try(n *yaml.Node, path, template string, data any) bool {
+	if c.trial == nil {
+		return false
+	}
+	if err := c.trial.run(template, data); err != nil {
+		c.fail(n, path, "%s; the templates after it were not run", err)
+		c.trial = nil
+	}
+	return c.trial != nil
 }
 
 // fail records a problem at a node.
 func (c *checker) fail(n *yaml.Node, key, format string, args ...any) {
+	switch {
+	case len(c.problems) > maxProblems:
+		return
+	case len(c.problems) == maxProblems:
+		n, key, format, args = nil, "", "has more problems than the limit of %d that are listed", []any{maxProblems}
+	}
+
 	o := config.Origin{Source: config.InFile, Name: c.file}
 	if n != nil {
 		o.Line, o.Column = n.Line, n.Column
@@ -40,8 +92,8 @@ func (c *checker) err() error {
 	return slices.Compact(c.problems)
 }
 
-// documents returns the documents of a YAML file, without empty ones. It returns none if
-// one of them is not YAML.
+// documents returns the documents of a YAML file, without empty ones and with their merge keys
+// applied. It returns none if one of them is not YAML, or if their aliases expand too far.
 func (c *checker) documents() []*yaml.Node {
 	data, err := textfile.Read(c.file, config.MaxFile)
 	if err != nil {
@@ -62,9 +114,15 @@ func (c *checker) documents() []*yaml.Node {
 		return nil
 	}
 
+	if line, column, why := config.ExpansionProblem(all); why != "" {
+		c.fail(&yaml.Node{Line: line, Column: column}, "", "%s", why)
+		return nil
+	}
+
 	var docs []*yaml.Node
 	for _, doc := range all {
-		if len(doc.Content) > 0 && doc.Content[0].Tag != "!!null" {
+		if len(doc.Content) > 0 && !isNull(doc.Content[0]) {
+			applyMerges(doc)
 			docs = append(docs, doc.Content[0])
 		}
 	}
@@ -108,10 +166,10 @@ func each(n *yaml.Node, path string, do func(k, v *yaml.Node, path string)) {
 	}
 }
 
-// walk calls do for every node of a kind, from n down. It visits the target of an alias only
-// where the target is defined.
+// walk calls do for every node of a kind, from n down, except null. It visits the target of an
+// alias only where the target is defined.
 func walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, path, key string)) {
-	if n.Kind == kind {
+	if n.Kind == kind && !isNull(n) {
 		do(n, path, key)
 	}
 	switch n.Kind {
@@ -127,6 +185,9 @@ func walk(n *yaml.Node, kind yaml.Kind, path, key string, do func(n *yaml.Node, 
 }
 
 func join(path, key string) string {
+	if len(key) > maxKey {
+		key = fmt.Sprintf("%.*s...", maxKey, key)
+	}
 	if path == "" {
 		return key
 	}

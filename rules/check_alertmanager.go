@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"cmp"
+	"context"
 	_ "embed"
 	"errors"
 	"os"
@@ -37,14 +38,16 @@ func CheckAlertmanager(file string) error {
 	if len(docs) == 0 || !c.checkMapping(docs[0], "") {
 		return c.err()
 	}
-	top := docs[0]
+	return c.finish(func(ctx context.Context) { c.check(ctx, docs[0]) })
+}
+
+func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
 	c.checkKeys(top)
 	c.checkReceivers(top)
 	walk(top, yaml.ScalarNode, "", "", c.duration)
 	walk(top, yaml.ScalarNode, "", "", c.matchers)
 	walk(top, yaml.ScalarNode, "", "", c.secretFile)
-	c.checkTemplates(top)
-	return c.err()
+	c.checkTemplates(ctx, top)
 }
 
 // SlackWarnings reports channels that Slack ignores if the webhook belongs to an app. Old

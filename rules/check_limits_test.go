@@ -54,6 +54,7 @@ func TestTemplatesThatExpand(t *testing.T) {
 		"repeats arguments":  {text: large + `{{ print` + strings.Repeat(" $x", 50_000) + ` }}`, want: size},
 		"repeats verbs":      {text: large + `{{ printf "` + strings.Repeat("%[1]s", 50_000) + `" $x }}`, want: size},
 		"pads":               {text: `{{ printf "` + strings.Repeat("%[1]*[1]d", 9999) + `" 999999 }}`, want: size},
+		"matches":            {text: large + `{{ match $x "" }}`, want: size},
 		"replaces":           {text: large + `{{ reReplaceAll "" $x $x }}`, want: size},
 		"nests lists":        {text: grow(`list $x $x`) + `{{ $x }}`, want: size, onlyAlertmanager: true},
 		"grows in a method": {

@@ -1,11 +1,11 @@
 package rules
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
 	"text/template"
-	"text/template/parse"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
@@ -18,7 +18,16 @@ import (
 // exists whose name starts with etcd_monitor_. The error is a config.Problems.
 func CheckRules(file string, metric func(name string) bool) error {
 	c := &ruleChecker{checker: checker{file: file}, metric: metric, recorded: map[string]bool{}}
-	for i, doc := range c.documents() {
+	docs := c.documents()
+	return c.finish(func(ctx context.Context) { c.check(ctx, docs) })
+}
+
+func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
+	if err := c.prepareTemplates(ctx); err != nil {
+		c.fail(nil, "", "%s", err)
+	}
+
+	for i, doc := range docs {
 		if i > 0 && text(doc, "kind") == "" {
 			c.fail(doc, "", "Prometheus reads only the first document of a rule file")
 		}
@@ -27,6 +36,7 @@ func CheckRules(file string, metric func(name string) bool) error {
 	if len(c.sets) == 0 && len(c.problems) == 0 {
 		c.fail(nil, "", "has no rules: expected groups, or an object of kind PrometheusRule")
 	}
+
 	for _, s := range c.sets {
 		c.eachRule(s, func(r *yaml.Node, _ string) { c.recorded[text(r, "record")] = true })
 	}
@@ -34,7 +44,6 @@ func CheckRules(file string, metric func(name string) bool) error {
 		c.checkGroups(s)
 		c.eachRule(s, c.checkRule)
 	}
-	return c.err()
 }
 
 // ruleSet is the list of groups of a rule file or a PrometheusRule.
@@ -49,7 +58,7 @@ func (c *ruleChecker) find(n *yaml.Node, path string) {
 	kind, body := text(n, "kind"), n
 	switch {
 	case strings.HasSuffix(kind, "List"):
-		for i, item := range items(get(n, "items")) {
+		for i, item := range present(get(n, "items")) {
 			c.find(item, indexPath(join(path, "items"), i))
 		}
 		return
@@ -61,8 +70,8 @@ func (c *ruleChecker) find(n *yaml.Node, path string) {
 		path, body = join(path, "spec"), get(n, "spec")
 	}
 	path = join(path, "groups")
-	if groups := get(body, "groups"); groups != nil {
-		c.sets = append(c.sets, ruleSet{groups, path})
+	if body != nil && body.Kind == yaml.MappingNode && index(body, "groups") >= 0 { // An empty list may be null.
+		c.sets = append(c.sets, ruleSet{get(body, "groups"), path})
 	} else {
 		c.fail(n, path, "are missing")
 	}
@@ -77,7 +86,7 @@ var groupKeys = strings.Fields(`name interval limit query_offset labels rules pa
 func (c *ruleChecker) checkGroups(s ruleSet) {
 	names := map[string]bool{}
 	c.checkKind(s.groups, s.path, yaml.SequenceNode, "a list of groups")
-	for i, g := range items(s.groups) {
+	for i, g := range present(s.groups) {
 		at := indexPath(s.path, i)
 		c.checkKeys(g, at, groupKeys...)
 		c.checkKind(get(g, "rules"), at+".rules", yaml.SequenceNode, "a list of rules")
@@ -95,10 +104,7 @@ func (c *ruleChecker) checkGroups(s ruleSet) {
 // checkKind reports a value of another kind, whose content would otherwise go unchecked. It may be
 // missing or empty.
 func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what string) {
-	for n != nil && n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
-	if n != nil && n.Kind != kind && n.Tag != "!!null" {
+	if n != nil && n.Kind != kind {
 		c.fail(n, path, "must be %s", what)
 	}
 }
@@ -106,6 +112,7 @@ func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what 
 type ruleChecker struct {
 	checker
 	metric   func(string) bool
+	standIns template.FuncMap
 	sets     []ruleSet
 	recorded map[string]bool // names recorded by rules in this file
 }
@@ -120,8 +127,8 @@ func (c *ruleChecker) checkKeys(n *yaml.Node, path string, keys ...string) {
 }
 
 func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
-	for i, g := range items(s.groups) {
-		for j, r := range items(get(g, "rules")) {
+	for i, g := range present(s.groups) {
+		for j, r := range present(get(g, "rules")) {
 			do(r, indexPath(indexPath(s.path, i)+".rules", j))
 		}
 	}
@@ -129,6 +136,8 @@ func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
 
 // ownMetricName matches our metrics and recorded series in an expression.
 var ownMetricName = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_:]*`)
+
+var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
 
 // quoted matches the strings of an expression, such as label values.
 var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
@@ -152,7 +161,7 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 		return
 	}
 	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
-		base := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")
+		base := histogramSuffix.ReplaceAllString(name, "")
 		if !c.recorded[name] && !c.metric(name) && !c.metric(base) && !strings.Contains(name, ":") {
 			c.fail(expr, path+".expr", "there is no metric %s", name)
 		}
@@ -198,34 +207,9 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 
 	each(labels, path+".labels", func(_, v *yaml.Node, path string) {
 		valid := c.checkTemplate(v, path)
-		if valid && strings.Contains(v.Value, "$value") || strings.Contains(v.Value, ".Value") {
+		if (valid && strings.Contains(v.Value, "$value")) || strings.Contains(v.Value, ".Value") {
 			c.fail(v, path, "a value in a label creates a new alert at every evaluation: use an annotation")
 		}
 	})
 	each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })
-}
-
-// functions are the names of Prometheus' template functions.
-var functions = strings.Fields(`args title toUpper toLower match reReplaceAll graphLink tableLink safeHtml externalURL pathPrefix
-	stripPort stripDomain humanize humanize1024 humanizeDuration humanizePercentage humanizeTimestamp parseDuration toTime toDuration
-	query first label value strvalue sortByLabel tmpl now and or not len index slice print printf println html js urlquery call eq ne
-	lt le gt ge`)
-
-// checkTemplate reports whether a template is valid, and records a problem if not.
-func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
-	if n == nil || n.Kind != yaml.ScalarNode {
-		return false
-	}
-	funcs := map[string]any{}
-	for _, name := range functions {
-		funcs[name] = func() string { return "" }
-	}
-	// Prometheus defines the same variables.
-	shorthands := `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}{{$externalURL := .ExternalURL}}{{$value := .Value}}`
-	_, err := parse.Parse("", shorthands+n.Value, "", "", funcs, template.FuncMap{})
-	if err != nil {
-		c.fail(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
-		return false
-	}
-	return true
 }

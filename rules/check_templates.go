@@ -1,9 +1,14 @@
 package rules
 
 import (
+	"context"
+	"fmt"
+	htmltemplate "html/template"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
+	texttemplate "text/template"
 	"time"
 
 	"github.com/prometheus/alertmanager/alert"
@@ -12,14 +17,17 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
+// maxTemplateFiles is the maximum size of all template files together, in bytes.
+const maxTemplateFiles = 2 << 20
+
 // checkTemplates executes every template with realistic alerts. Alertmanager accepts patterns
 // that match no file, and kube-prometheus-stack sets one by default: they are reported only
 // if something else is wrong with the templates.
-func (c *amChecker) checkTemplates(top *yaml.Node) {
+func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 	list, before := get(top, "templates"), len(c.problems)
-	var globs []string
+	var globs, files []string
 	unmatched := map[int]string{}
-	for i, n := range items(list) {
+	for i, n := range present(list) {
 		glob := n.Value
 		if !filepath.IsAbs(glob) {
 			glob = filepath.Join(c.dir, glob)
@@ -29,7 +37,7 @@ func (c *amChecker) checkTemplates(top *yaml.Node) {
 		case err != nil:
 			c.fail(n, indexPath("templates", i), "%s: %s", n.Value, err)
 		case len(found) > 0:
-			globs = append(globs, glob)
+			globs, files = append(globs, glob), append(files, found...)
 		case strings.ContainsAny(n.Value, "*?["):
 			unmatched[i] = glob
 		default:
@@ -37,7 +45,12 @@ func (c *amChecker) checkTemplates(top *yaml.Node) {
 		}
 	}
 
-	c.execute(top, globs)
+	if err := checkTemplateFiles(files); err != nil {
+		c.fail(list, "templates", "%s", err)
+		return
+	}
+
+	c.execute(ctx, top, globs)
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
 			c.fail(items(list)[i], indexPath("templates", i), "%s: file not found", glob)
@@ -45,9 +58,33 @@ func (c *amChecker) checkTemplates(top *yaml.Node) {
 	}
 }
 
+// checkTemplateFiles rejects what Alertmanager's parser would read without end.
+func checkTemplateFiles(files []string) error {
+	var size int64
+	for _, file := range files {
+		info, err := os.Stat(file)
+		if err != nil {
+			return err
+		}
+		if !info.Mode().IsRegular() {
+			return fmt.Errorf("%s: not a regular file", file)
+		}
+
+		size += info.Size()
+		if size > maxTemplateFiles {
+			return fmt.Errorf("%s: the template files exceed the limit of %d MiB", file, maxTemplateFiles>>20)
+		}
+	}
+	return nil
+}
+
 // execute executes the templates in the receivers, which use those in the files.
-func (c *amChecker) execute(top *yaml.Node, globs []string) {
-	t, err := template.FromGlobs(globs)
+func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string) {
+	var parsed *texttemplate.Template
+	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
+	if err == nil {
+		c.trial, err = newTrial(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
+	}
 	if err != nil {
 		c.fail(get(top, "templates"), "templates", "%s", err)
 		return
@@ -68,6 +105,9 @@ func (c *amChecker) execute(top *yaml.Node, globs []string) {
 			execute = t.ExecuteHTMLString
 		}
 		for _, s := range samples(t) {
+			if !c.try(n, path, n.Value, s.data) {
+				return
+			}
 			if _, err := execute(n.Value, s.data); err != nil {
 				c.fail(n, path, "with %s: %s", s.name, short(err))
 				return

@@ -1,19 +1,20 @@
 package rules
 
 import (
+	"iter"
 	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v4"
 )
 
-// get returns the value of a key in a mapping, nil if there is none. It follows
-// an alias.
+// get returns the value of a key in a mapping, nil if there is none or it is null. It
+// follows an alias.
 func get(n *yaml.Node, key string) *yaml.Node {
 	if n = follow(n); n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
-	if i := index(n, key); i >= 0 {
+	if i := index(n, key); i >= 0 && !isNull(n.Content[i+1]) {
 		return follow(n.Content[i+1])
 	}
 	return nil
@@ -47,6 +48,53 @@ func items(n *yaml.Node) []*yaml.Node {
 		list[i] = follow(e)
 	}
 	return list
+}
+
+// present returns the elements of a list that are not null, with their positions.
+func present(n *yaml.Node) iter.Seq2[int, *yaml.Node] {
+	return func(yield func(int, *yaml.Node) bool) {
+		for i, e := range items(n) {
+			if !isNull(e) && !yield(i, e) {
+				return
+			}
+		}
+	}
+}
+
+// isNull reports whether a value is null, which is how programs write that there is none.
+func isNull(n *yaml.Node) bool { return follow(n).Tag == "!!null" }
+
+// applyMerges replaces the merge keys (<<) from n down by the keys that they stand for. An anchor
+// precedes its aliases, so what is merged has none left. An invalid one stays, as an unknown key.
+func applyMerges(n *yaml.Node) {
+	for _, child := range n.Content {
+		applyMerges(child)
+	}
+	at := index(n, "<<")
+	if n.Kind != yaml.MappingNode || at < 0 || n.Content[at].Tag != "!!merge" {
+		return
+	}
+
+	sources := items(n.Content[at+1])
+	if sources == nil {
+		sources = []*yaml.Node{follow(n.Content[at+1])}
+	}
+	if slices.ContainsFunc(sources, func(s *yaml.Node) bool { return s.Kind != yaml.MappingNode }) {
+		return
+	}
+
+	// The mapping's own keys take precedence, and then those of earlier sources.
+	drop(n, "<<")
+	has := map[string]bool{}
+	each(n, "", func(k, _ *yaml.Node, _ string) { has[k.Value] = true })
+	for _, source := range sources {
+		each(source, "", func(k, v *yaml.Node, _ string) {
+			if !has[k.Value] {
+				has[k.Value] = true
+				n.Content = append(n.Content, k, v)
+			}
+		})
+	}
 }
 
 // text returns a scalar in a mapping, "" if there is none.

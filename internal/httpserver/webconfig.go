@@ -42,6 +42,10 @@ func (f *configFile) read() (*web.Config, error) {
 		return f.config, nil
 	}
 
+	if err := config.CheckExpansion(text); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+	}
+
 	c := &web.Config{
 		TLSConfig:  web.TLSConfig{MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13},
 		HTTPConfig: web.HTTPConfig{HTTP2: true},
