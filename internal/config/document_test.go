@@ -107,7 +107,7 @@ var chapters = []struct{ title, prefix, text string }{
 	{"Several clusters", "clusters", "To monitor several clusters, list them under `clusters`, and leave out `etcd`. Each element has the same keys as `etcd`, but `name` and the endpoints have no default:\n\n" +
 		"```yaml\nclusters:\n  - name: east\n    endpoints: [https://etcd-1.east.example.com:2379]\n    labels: {env: prod}\n    tls: {ca_file: east/ca.pem, cert_file: east/client.pem, key_file: east/client-key.pem}\n" +
 		"    thresholds: {max_latency_ms: 50}\n  - name: west\n    dns_srv: west.example.com\n  - name: lab\n    file: lab-targets.yml\n```\n\n" +
-		"A target file (`file`) is checked for changes every 2 seconds, and the SRV records (`dns_srv`) every 30 seconds. Connections to unchanged endpoints are kept. If a lookup fails, the last good list stays in use, and `etcd_monitor_cluster_discovery_success` becomes 0. " +
+		"A target file (`file`) is checked for changes every 2 seconds, and the SRV records (`dns_srv`) every 30 seconds. In a target file, `null` means absent. Connections to unchanged endpoints are kept. If a lookup fails, the last good list stays in use, and `etcd_monitor_cluster_discovery_success` becomes 0. " +
 		"SRV records without TLS are used only if there are no others and TLS is not configured. The members' certificates must be valid for the host names in the records. This differs from etcdctl, which expects them to be valid for the domain. If yours are made for etcdctl, set `tls.server_name` to the domain.\n\n" +
 		"The `labels` of a cluster are not added to each of its metrics. To use one in a query, join it from `etcd_monitor_cluster_info`: `etcd_monitor_cluster_has_quorum * on (cluster) group_left (env) etcd_monitor_cluster_info`."},
 	{"HTTP", "api", ""},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v4"
@@ -8,7 +9,7 @@ import (
 
 // ParseTargets parses a target file in the format of Prometheus file_sd (YAML or JSON): a
 // list of groups, each with a list of targets. Targets are endpoints, see ParseEndpoints.
-// The labels of groups are ignored.
+// The labels of groups are ignored. Programs write these files, so null means absent.
 func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 	top, problem := parseYAML(file, data)
 	if problem != nil {
@@ -16,7 +17,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 	}
 
 	d := newDocument(file)
-	if !hasKind(top, yaml.SequenceNode) {
+	if !hasKind(top, yaml.SequenceNode) && !isNull(top) {
 		d.fail(d.origin(top), "", "expected a list of groups with targets, got %s", describe(top, true))
 		return nil, sorted(d.problems)
 	}
@@ -24,6 +25,11 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 	var out []string
 	seen := map[string]bool{}
 	for i, group := range top.Content {
+		if isNull(group) {
+			continue
+		}
+		dropNulls(group)
+
 		at := "[" + strconv.Itoa(i) + "]"
 		if !hasKind(group, yaml.MappingNode) {
 			d.fail(d.origin(group), at, "expected a mapping, got %s", describe(group, true))
@@ -45,6 +51,25 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 		return nil, sorted(d.problems)
 	}
 	return out, nil
+}
+
+func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
+
+// dropNulls removes the elements and the keys whose value is null, from n down.
+func dropNulls(n *yaml.Node) {
+	width := 1
+	if n.Kind == yaml.MappingNode {
+		width = 2 // A key precedes each value.
+	}
+
+	var kept []*yaml.Node
+	for entry := range slices.Chunk(n.Content, width) {
+		if value := entry[width-1]; !isNull(value) {
+			dropNulls(value)
+			kept = append(kept, entry...)
+		}
+	}
+	n.Content = kept
 }
 
 // targetGroup is the schema of a group of targets.

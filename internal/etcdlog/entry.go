@@ -64,9 +64,12 @@ func (e *Entry) field(name string) field {
 	return field{}
 }
 
-// Text returns a field without the quotes and escapes of JSON, or nil.
+// Text returns a field without the quotes and escapes of JSON, or nil if it is missing or null.
 func (e *Entry) Text(name string) []byte {
 	f := e.field(name)
+	if f.isJSON && string(f.value) == "null" {
+		return nil
+	}
 	if !f.isJSON || f.value[0] != '"' {
 		return f.value
 	}

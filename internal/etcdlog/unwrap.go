@@ -217,10 +217,10 @@ func (r *reader) collected(depth int) origin {
 		return r.unwrap(bytes.TrimRight(text, "\r\n"), depth+1)
 	}
 
-	if text := e.Text("MESSAGE"); text != nil {
+	if text := e.Text("MESSAGE"); e.Raw("MESSAGE") != nil {
 		r.wrapper.source, r.wrapper.program = e.Text("_HOSTNAME"), e.Text("SYSLOG_IDENTIFIER")
 		r.wrapper.microseconds = e.Text("__REALTIME_TIMESTAMP")
-		if string(text) == "null" { // Without --all, journalctl leaves out messages of more than 4096 bytes.
+		if text == nil { // Without --all, journalctl leaves out messages of more than 4096 bytes.
 			return tooLong
 		}
 		if bytes.HasPrefix(e.Raw("MESSAGE"), []byte("[")) {

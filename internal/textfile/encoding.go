@@ -3,13 +3,23 @@ package textfile
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
+	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
 var errUTF32 = errors.New("the file is in UTF-32: save it as UTF-8")
+
+// unpackers has the commands that unpack a file, by its first bytes, which no text begins with.
+var unpackers = map[string]string{
+	"\x1f\x8b\x08":     "gzip -dc",
+	"\x28\xb5\x2f\xfd": "zstd -dc",
+	"\xfd7zX":          "xz -dc",
+	"PK\x03\x04":       "unzip -p",
+}
 
 // NewReader returns the text in r as UTF-8, without a byte-order mark. It decodes
 // UTF-16, which Windows PowerShell writes, also without a mark. Other encodings
@@ -19,6 +29,12 @@ func NewReader(r io.Reader) io.Reader {
 	head, _ := in.Peek(4) // Read returns the error
 	var b [4]byte
 	copy(b[:], head)
+
+	for magic, command := range unpackers {
+		if strings.HasPrefix(string(head), magic) {
+			return errorReader{fmt.Errorf("the file is compressed, and only plain text is read: unpack it with %s", command)}
+		}
+	}
 
 	utf16 := func(order unicode.Endianness) io.Reader {
 		return transform.NewReader(in, unicode.UTF16(order, unicode.UseBOM).NewDecoder())

@@ -161,9 +161,12 @@ func formatOf(names, row []string) int {
 // that does not exist.
 var nullWords = []string{"null", "nan", "na", "n/a", "none", `\n`}
 
+// nameColumns have text that users choose, so one of the nullWords may be meant as it is.
+var nameColumns = []string{"cluster", "name", "id", "subject", "source"}
+
 // set sets the field of a column.
 func (l *line) set(name, cell string, version int) (err error) {
-	if cell == "" {
+	if cell == "" || (slices.Contains(nullWords, strings.ToLower(cell)) && !slices.Contains(nameColumns, name)) {
 		return nil
 	}
 	text := textOf(cell, version)
@@ -196,9 +199,6 @@ func (l *line) set(name, cell string, version int) (err error) {
 	case "format":
 		l.Format, err = strconv.Atoi(cell)
 	default:
-		if slices.Contains(nullWords, strings.ToLower(cell)) {
-			return nil
-		}
 		if l.Values == nil {
 			l.Values = map[string]*float64{}
 		}

@@ -27,11 +27,18 @@ type importer struct {
 	points  []pointRow
 	records []record
 	sums    map[int64][]sumRow // by step
+	bytes   int                // of the texts in all three
 }
 
 // maxRecord is the maximum size of an imported row, in bytes. The largest that we write is
 // an alert, and a notification with all of its alerts has 5 MiB at most.
 const maxRecord = 8 << 20
+
+// A batch is written when it reaches one of these sizes.
+const (
+	batchRows  = 5000
+	batchBytes = 4 << 20
+)
 
 // sumRow is a row in a table of sums.
 type sumRow struct {
@@ -66,8 +73,10 @@ func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error)
 			flushErr := in.flush(ctx)
 			return rows, errors.Join(fmt.Errorf("line %d: %w", at, err), flushErr)
 		}
+
 		rows++
-		if rows%5000 == 0 {
+		in.bytes += len(l.Cluster) + len(l.Name) + len(l.Encoded) + len(l.ID) + len(l.Subject) + len(l.Body) + len(l.Source)
+		if rows%batchRows == 0 || in.bytes >= batchBytes {
 			if err := in.flush(ctx); err != nil {
 				return rows, err
 			}
@@ -238,7 +247,7 @@ func (in *importer) flush(ctx context.Context) error {
 		}
 	}
 	err := h.writeRecords(ctx, in.records)
-	in.points, in.records = nil, nil
+	in.points, in.records, in.bytes = nil, nil, 0
 	return err
 }
 
