@@ -136,7 +136,9 @@ func serve(t *testing.T, s Fleet, alter ...func(*Options)) http.Handler {
 	for _, f := range alter {
 		f(&o)
 	}
-	server, err := httpserver.New(httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}, Authenticator: badges(t)}, New(o), o.Logger)
+	server, err := httpserver.New(httpserver.Options{
+		ListenAddresses: []string{"127.0.0.1:0"}, Authenticator: badges(t), Wrap: UniformErrors(o.Prefix, o.Logger),
+	}, New(o), o.Logger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,9 @@ func FuzzRequest(f *testing.F) {
 	events.Add(store.Event{Type: store.MemberDown, Severity: store.Info, Cluster: "prod", Message: "x"})
 	o := options(f, &stub{views: []fleet.View{seen("prod"), seen("lab")}, metrics: io.NopCloser(strings.NewReader(""))})
 	o.Events, o.Dashboards = events, true
-	h, err := httpserver.New(httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}}, New(o), o.Logger)
+	h, err := httpserver.New(httpserver.Options{
+		ListenAddresses: []string{"127.0.0.1:0"}, Wrap: UniformErrors(o.Prefix, o.Logger),
+	}, New(o), o.Logger)
 	if err != nil {
 		f.Fatal(err)
 	}

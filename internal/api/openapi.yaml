@@ -772,8 +772,6 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Error'}
-            text/plain:
-              schema: {type: string}
   /api/v1/events:
     get:
       operationId: getEvents

@@ -54,6 +54,7 @@ var codes = map[int]string{
 	http.StatusMethodNotAllowed:      "method_not_allowed",
 	http.StatusRequestEntityTooLarge: "body_too_large",
 	http.StatusUnsupportedMediaType:  "unsupported_media_type",
+	http.StatusMisdirectedRequest:    "unknown_host",
 	http.StatusTooManyRequests:       "rate_limited",
 	http.StatusBadGateway:            "upstream_error",
 	http.StatusServiceUnavailable:    "overloaded",
@@ -85,7 +86,9 @@ func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, er
 	}
 	h := w.Header()
 	e.SetHeader(h)
-	h.Del("ETag")
+	for _, ofOtherBody := range []string{"ETag", "Content-Encoding", "Content-Length"} {
+		h.Del(ofOtherBody)
+	}
 	h.Set("Content-Type", "application/json")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(e.Status)

@@ -175,7 +175,7 @@ func assemble(o Options, stored storage) (*App, error) {
 	a.auditor = api.NewAuditor(changes, stored.records)
 	a.remedies.Audit = a.auditor.Kept().Add
 
-	o.Web.Refused = a.auditor.Refused
+	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
 	o.Web.Open, o.Web.Vital, o.Web.AnyHost = api.OpenPaths(o.Prefix), api.VitalPaths(o.Prefix), api.AnyHost(o.Prefix)
 	o.Web.Authenticator = httpserver.NewAuthenticator(o.Identity, o.Prefix, o.Logger)
 	if o.ExternalURL != nil {

@@ -43,6 +43,8 @@ type Options struct {
 	// Refused is called for requests that are rejected before they reach the handler;
 	// may be nil.
 	Refused func(r *http.Request, e *Error)
+	// Wrap puts a handler in front of the server's own checks; may be nil.
+	Wrap func(http.Handler) http.Handler
 
 	// WriteTimeout is for a whole request, including its handler. It must be longer than
 	// the longest scrape, otherwise responses for slow clusters are cut off.
@@ -66,6 +68,7 @@ const (
 type Server struct {
 	opts        Options
 	log         *slog.Logger
+	front       http.Handler // admit, behind Options.Wrap
 	next        http.Handler
 	guard       *guard     // nil without a web configuration file
 	files       fileErrors // of Options.Tokens
@@ -128,6 +131,11 @@ func prepare(o Options, h http.Handler, logger *slog.Logger) (*Server, error) {
 		ConnContext:       withConn,
 		ConnState:         s.conns.track,
 		ErrorLog:          log.New(errorLog{logger}, "", 0),
+	}
+
+	s.front = http.HandlerFunc(s.admit)
+	if o.Wrap != nil {
+		s.front = o.Wrap(s.front)
 	}
 
 	if o.ConfigFile != "" {
@@ -265,11 +273,16 @@ var headers = map[string]string{
 	"X-Frame-Options":         "DENY",
 }
 
-// ServeHTTP implements http.Handler. It identifies the caller, and passes the request to
-// the handler unless the web configuration rejects the caller.
+// ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.inFlight.add(1)
 	defer s.inFlight.add(-1)
+	s.front.ServeHTTP(w, r)
+}
+
+// admit identifies the caller, and passes the request to the handler unless the web configuration
+// rejects the caller.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
 	for name, value := range headers {
 		w.Header().Set(name, value)
 	}
