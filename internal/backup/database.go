@@ -5,6 +5,7 @@ import (
 	"archive/zip"
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/bzip2"
 	"compress/gzip"
 	"encoding/binary"
@@ -27,9 +28,6 @@ const (
 	// enlarges it by 16 MiB and a page (DB.grow), and its first page may describe the
 	// state before the last commit.
 	maxUnused = 64 << 20
-	// maxSearch is how much of an archive is read until the database begins. A data
-	// directory has up to six log files of 64 MiB.
-	maxSearch = 512 << 20
 	// maxLayers allows for a compressed database in a compressed archive.
 	maxLayers = 4
 	// maxWindow is the memory for zstd, and enough for zstd --ultra and --long.
@@ -59,6 +57,7 @@ type Database struct {
 	// database.
 	Packing []Layer
 
+	limits  *limits
 	closers []func()
 	next    func() string // finds a further database in the archive
 	copied  bool          // an archive has a copied file, which was passed over
@@ -85,6 +84,7 @@ func (d *Database) CheckOnly() error {
 	if d.next == nil {
 		return nil
 	}
+	d.limits.unpacked.left = unpackedBase
 	other := d.next()
 	if other == "" {
 		return nil
@@ -96,12 +96,12 @@ func (d *Database) CheckOnly() error {
 
 // isFurtherBackup reports whether a file of an archive has a database. The temporary files
 // of a data directory do not count.
-func isFurtherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
+func (l *limits) isFurtherBackup(r io.Reader, name string, size int64, layers int, copies bool) bool {
 	if strings.HasSuffix(name, ".snap.db") || strings.Contains(name, "db.tmp") {
 		return false
 	}
 
-	d := &Database{Packing: []Layer{{}}}
+	d := &Database{Packing: []Layer{{}}, limits: l}
 	defer d.Close()
 	return d.inArchive(r, name, size, layers, copies)
 }
@@ -109,16 +109,22 @@ func isFurtherBackup(r io.Reader, name string, size int64, layers int, copies bo
 // FindDatabase finds the database in a file of size bytes, which may be compressed or
 // an archive. If an archive has several, snapshots take precedence over copied files.
 func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
-	d := &Database{}
+	d := &Database{limits: newLimits()}
 	err := d.find(io.NewSectionReader(c, 0, size), maxLayers, false)
 	if errors.Is(err, ErrNoDatabase) && d.copied {
 		d.Close()
-		d = &Database{}
+		d = &Database{limits: newLimits()}
 		err = d.find(io.NewSectionReader(c, 0, size), maxLayers, true)
 	}
 
 	if errors.Is(err, ErrNoDatabase) && d.sealed != nil {
 		err = d.sealed
+	}
+	if errors.Is(err, ErrNoDatabase) { // The search passes over the errors of files in archives.
+		err = cmp.Or(d.limits.unpacked.err(), d.limits.gaveUp, err)
+	}
+	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+		err = fmt.Errorf("%w: the limit is %d MiB; unpack it first with zstd -d --long=31", err, maxWindow>>20)
 	}
 	if err == nil && len(d.Packing) == 0 && !ofEtcd(c, d.Size) {
 		err = fmt.Errorf("%w, but that of another program", ErrNoDatabase)
@@ -128,14 +134,16 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		return nil, err
 	}
 
-	d.Reader = &strictLimitReader{d.Reader, d.Size + maxUnused}
+	own := &allowance{left: d.Size + maxUnused, exceeded: errTooLong}
+	d.Reader = own.limit(d.Reader)
+	d.limits.unpacked.left += maxRatio * size
 	return d, nil
 }
 
 // find looks for a database at the beginning of r, below at most that many layers of
 // packing. In archives, it passes over copied database files unless copies is set.
 func (d *Database) find(r io.Reader, layers int, copies bool) error {
-	b := bufio.NewReader(r)
+	b := bufio.NewReader(d.limits.unpacked.limit(r))
 	head, err := b.Peek(tarMagicAt + len(tarMagic)) // shorter at the end of the file
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -187,10 +195,11 @@ func (d *Database) find(r io.Reader, layers int, copies bool) error {
 }
 
 func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
-	search := &strictLimitReader{r, maxSearch}
-	for t := tar.NewReader(search); ; {
+	search := &allowance{left: maxSearch, exceeded: errSearchLimit}
+	for t := tar.NewReader(search.limit(r)); ; {
 		h, err := t.Next()
-		if errors.Is(err, io.EOF) || errors.Is(err, errTooLong) {
+		d.limits.gaveUp = cmp.Or(d.limits.gaveUp, search.err())
+		if errors.Is(err, io.EOF) {
 			return ErrNoDatabase
 		}
 		if err != nil {
@@ -204,7 +213,7 @@ func (d *Database) findInTar(r io.Reader, layers int, copies bool) error {
 				search.left = maxSearch
 				// Damage behind the database does not make it worse, and ends the search.
 				for h, err := t.Next(); err == nil; h, err = t.Next() {
-					if isFurtherBackup(t, h.Name, h.Size, layers, copies) {
+					if d.limits.isFurtherBackup(t, h.Name, h.Size, layers, copies) {
 						return h.Name
 					}
 				}
@@ -230,7 +239,7 @@ func (d *Database) findInZip(r *io.SectionReader, layers int, copies bool) error
 		found := d.inArchive(c, f.Name, int64(f.UncompressedSize64), layers, copies)
 		if found {
 			d.closers = append(d.closers, func() { _ = c.Close() })
-			d.next = func() string { return furtherInZip(z.File[i+1:], layers, copies) }
+			d.next = func() string { return d.limits.furtherInZip(z.File[i+1:], layers, copies) }
 			return nil
 		}
 		_ = c.Close()
@@ -250,14 +259,14 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 }
 
 // furtherInZip returns the name of the first file that has a database, or "".
-func furtherInZip(files []*zip.File, layers int, copies bool) string {
+func (l *limits) furtherInZip(files []*zip.File, layers int, copies bool) string {
 	for _, f := range files {
 		c, err := f.Open()
 		if err != nil {
 			continue
 		}
 
-		found := isFurtherBackup(c, f.Name, int64(f.UncompressedSize64), layers, copies)
+		found := l.isFurtherBackup(c, f.Name, int64(f.UncompressedSize64), layers, copies)
 		_ = c.Close()
 		if found {
 			return f.Name
@@ -268,7 +277,7 @@ func furtherInZip(files []*zip.File, layers int, copies bool) string {
 
 // inArchive looks for the database in a file of an archive, which has size bytes.
 func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, copies bool) (found bool) {
-	inner := &Database{}
+	inner := &Database{limits: d.limits}
 	err := inner.find(r, layers, copies) // if the archive itself is damaged, the next file shows it
 	if err == nil && !copies && len(inner.Packing) == 0 && size%sector != HashSize {
 		d.copied, err = true, ErrNoDatabase
@@ -329,27 +338,4 @@ func ofEtcd(c io.ReaderAt, size int64) bool {
 	}
 
 	return bytes.Contains(page, []byte("key")) && bytes.Contains(page, []byte("lease"))
-}
-
-var errTooLong = errors.New("it is longer than it should be: the file is damaged")
-
-// strictLimitReader returns an error after a number of bytes, unlike io.LimitedReader, which
-// pretends that the file ends.
-type strictLimitReader struct {
-	io.Reader
-
-	left int64
-}
-
-func (l *strictLimitReader) Read(p []byte) (int, error) {
-	if l.left <= 0 {
-		n, err := l.Reader.Read(p[:min(1, len(p))])
-		if n > 0 {
-			err = errTooLong
-		}
-		return 0, err
-	}
-	n, err := l.Reader.Read(p[:min(int64(len(p)), l.left)])
-	l.left -= int64(n)
-	return n, err
 }

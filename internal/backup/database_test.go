@@ -218,21 +218,22 @@ func TestUnclearArchives(t *testing.T) {
 
 // The limits are those of the whole file, however it is nested and whatever its database claims.
 func TestNestedBombs(t *testing.T) {
-	suite.Long(t, "unpacks more than a gigabyte")
+	suite.Long(t, "unpacks gigabytes")
 	zeros := zstandard(make([]byte, 1<<20))
 	padded := func(head []byte, mib int) []byte { return append(zstandard(head), bytes.Repeat(zeros, mib)...) }
 
 	var header bytes.Buffer
-	if err := tar.NewWriter(&header).WriteHeader(&tar.Header{Name: "zeros", Size: 300 << 20}); err != nil {
+	if err := tar.NewWriter(&header).WriteHeader(&tar.Header{Name: "zeros", Size: 600 << 20}); err != nil {
 		t.Fatal(err)
 	}
-	archive := padded(header.Bytes(), 301)
+	archive := padded(header.Bytes(), 601)
 	endless := database(t, false, "key", "lease")[:4096]
 	binary.NativeEndian.PutUint64(endless[56:], 1<<39) // This is the number of its pages.
 
 	for want, file := range map[string][]byte{
-		"limit of 512 MiB": zipped("a.tar.zst", archive, "b.tar.zst", archive),
-		"limit of 2 GiB":   zstandard(padded(endless, 3000)),
+		"limit of 512 MiB":  zipped("a", archive),
+		"exceeds the limit": zipped("a", archive, "b", archive, "c", archive, "d", archive, "e", archive),
+		"limit of 2 GiB":    zstandard(padded(endless, 3000)),
 	} {
 		d, err := FindDatabase(bytes.NewReader(file), int64(len(file)))
 		if err == nil {
@@ -240,7 +241,7 @@ func TestNestedBombs(t *testing.T) {
 			d.Close()
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want the %s", err, want)
+			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }

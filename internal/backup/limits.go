@@ -1,0 +1,71 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io"
+)
+
+const (
+	// maxSearch is how much of an archive is read until the database begins. A data
+	// directory has up to six log files of 64 MiB.
+	maxSearch = 512 << 20
+	// All layers of a file together may have unpackedBase bytes, and its database maxRatio more for each
+	// byte of the file. The size that a database claims is no limit, because it is part of the input.
+	unpackedBase = 2 << 30
+	maxRatio     = 10_000
+)
+
+var (
+	errTooLong     = errors.New("it is longer than it should be: the file is damaged")
+	errSearchLimit = fmt.Errorf("%w within the limit of %d MiB for the search in an archive: unpack it first",
+		ErrNoDatabase, maxSearch>>20)
+	errUnpackedLimit = fmt.Errorf("unpacked, it exceeds the limit of %d GiB, plus %d times its size for a database: "+
+		"if you trust it, unpack it first", unpackedBase>>30, maxRatio)
+)
+
+// limits are those of a whole file, because nested archives multiply what each of them may read.
+type limits struct {
+	unpacked allowance
+	gaveUp   error // why the search of an archive has ended early; nil if none has
+}
+
+func newLimits() *limits {
+	return &limits{unpacked: allowance{left: unpackedBase, exceeded: errUnpackedLimit}}
+}
+
+// allowance is a number of bytes that several readers share.
+type allowance struct {
+	left     int64 // negative once it is exceeded
+	exceeded error
+}
+
+func (a *allowance) err() error {
+	if a.left < 0 {
+		return a.exceeded
+	}
+	return nil
+}
+
+// limit returns a reader that fails when the allowance is exceeded, unlike io.LimitedReader, which
+// pretends that the file ends.
+func (a *allowance) limit(r io.Reader) io.Reader { return limitedReader{from: r, allowance: a} }
+
+type limitedReader struct {
+	*allowance
+
+	from io.Reader
+}
+
+func (l limitedReader) Read(p []byte) (int, error) {
+	if err := l.err(); err != nil {
+		return 0, err
+	}
+
+	n, err := l.from.Read(p)
+	l.left -= int64(n)
+	if l.left < 0 {
+		return 0, l.exceeded
+	}
+	return n, err
+}
