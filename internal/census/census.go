@@ -5,11 +5,7 @@
 // values. Of the values of Kubernetes, it reads only the type and the metadata.
 package census
 
-import (
-	"errors"
-	"os"
-	"time"
-)
+import "time"
 
 // format is the version of the format of a census. Increase it when an earlier version of
 // etcd-monitor would misunderstand one.
@@ -119,30 +115,15 @@ type Leases struct {
 
 // Count counts the database in a file, which must not be packed.
 func Count(file string) (*Census, error) {
-	f, err := os.Open(file)
+	r, err := NewReader(file)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
+	defer func() { _ = r.Close() }()
 
-	d, err := openDatabase(f, info.Size())
-	if err != nil {
-		return nil, err
-	}
-	buckets, err := d.buckets()
-	if err != nil {
-		return nil, err
-	}
-	if _, ok := buckets["key"]; !ok {
-		return nil, errors.New("it is not a database of etcd")
-	}
-
+	d := r.database
 	c := &counter{keys: newKeys(), leases: map[int64]lease{}, packer: packer{pageSize: d.pageSize}}
-	for name, b := range buckets {
+	for name, b := range r.buckets {
 		visit := func(uint32, []byte, []byte) error { return nil }
 		switch name {
 		case "key":
@@ -159,5 +140,11 @@ func Count(file string) (*Census, error) {
 		}
 	}
 
-	return c.census(d), nil
+	result := c.census(d) // This comes first, because each page that is read counts as used.
+	least, err := r.leastRevision()
+	if err != nil {
+		return nil, err
+	}
+	result.Revision = max(result.Revision, least)
+	return result, nil
 }

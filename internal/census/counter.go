@@ -36,6 +36,10 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 	}
 	c.revision = max(c.revision, w.revision)
 	c.packer.add(w.size)
+	if !w.hasKey() {
+		return nil
+	}
+
 	k := c.at(w.key)
 	k.revisions++
 	d := &c.directories[k.directory]
@@ -48,10 +52,10 @@ func (c *counter) write(_ uint32, revision, entry []byte) error {
 		d.recordType(o, w.key)
 	}
 
-	if w.revision < k.revision {
+	if w.before(k.revision, k.position) {
 		return nil
 	}
-	k.revision, k.lease, k.size = w.revision, w.lease, uint32(w.size)
+	k.revision, k.position, k.lease, k.size = w.revision, w.position, w.lease, uint32(w.size)
 	if w.deleted {
 		k.size = 0
 	}

@@ -2,10 +2,7 @@ package census
 
 import (
 	"context"
-	"encoding/binary"
-	"errors"
 	"hash/maphash"
-	"os"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
 	"github.com/etcd-monitor/etcd-monitor/internal/wire"
@@ -46,38 +43,22 @@ func NewDiffer() *Differ {
 // Read reads the database of a backup from a file, which must not be packed. It takes the name and
 // the origin of the backup from b.
 func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
-	f, err := os.Open(file)
+	r, err := NewReader(file)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }()
-	info, err := f.Stat()
-	if err != nil {
-		return err
-	}
+	defer func() { _ = r.Close() }()
 
-	db, err := openDatabase(f, info.Size())
-	if err != nil {
+	if b.Revision, err = r.leastRevision(); err != nil {
 		return err
 	}
-	buckets, err := db.buckets()
-	if err != nil {
-		return err
-	}
-	if _, ok := buckets["key"]; !ok {
-		return errors.New("it is not a database of etcd")
-	}
-
-	if b.Revision, err = leastRevision(db, buckets); err != nil {
-		return err
-	}
-	err = db.each(buckets["key"], func(_ uint32, revision, entry []byte) error {
+	err = r.eachIn("key", func(revision, entry []byte) error {
 		w, err := parseWrite(revision, entry)
 		if err != nil {
 			return err
 		}
 		b.Revision = max(b.Revision, w.revision)
-		d.note(w, uint32(binary.BigEndian.Uint64(revision[9:])), int64(wire.Find(entry, 2).Integer))
+		d.note(w, int64(wire.Find(entry, 2).Integer))
 		return ctx.Err()
 	})
 	if err != nil {
@@ -88,32 +69,10 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 	return nil
 }
 
-// leastRevision returns the revision of the last compaction, or 1, with which etcd begins. A
-// compaction can remove the latest writes, if they were deletions.
-func leastRevision(db *database, buckets map[string]bucket) (int64, error) {
-	least := int64(1)
-	meta, ok := buckets["meta"]
-	if !ok {
-		return least, nil
-	}
-
-	err := db.each(meta, func(_ uint32, name, value []byte) error {
-		if string(name) != "scheduledCompactRev" && string(name) != "finishedCompactRev" {
-			return nil
-		}
-		if len(value) < revisionSize {
-			return errDamaged
-		}
-		least = max(least, int64(binary.BigEndian.Uint64(value)))
-		return nil
-	})
-	return least, err
-}
-
 // note keeps a write of the backup that is being read, unless a later one is known. They come in
 // any order.
-func (d *Differ) note(w write, position uint32, created int64) {
-	if len(w.key) == 0 { // etcdutl snapshot restore --bump-revision leaves an empty entry
+func (d *Differ) note(w write, created int64) {
+	if !w.hasKey() {
 		return
 	}
 
@@ -132,11 +91,11 @@ func (d *Differ) note(w write, position uint32, created int64) {
 		d.states[string(w.key)] = k
 	}
 	s := &k[len(d.backups)]
-	if w.revision < s.revision || w.revision == s.revision && position < s.position {
+	if w.before(s.revision, s.position) {
 		return
 	}
 
-	*s = keyState{revision: w.revision, position: position}
+	*s = keyState{revision: w.revision, position: w.position}
 	if !w.deleted {
 		s.created, s.lease, s.encrypted = created, w.lease, o.Encrypted
 		s.hash, s.size = maphash.Bytes(d.seed, w.value), uint32(len(w.key)+len(w.value))

@@ -24,6 +24,7 @@ type key struct {
 	lease     int64
 	name      string // without its directory; it shares its memory with the key of byName
 	size      uint32 // of the latest revision in bytes, 0 if it deleted the key
+	position  uint32 // of the latest revision in its transaction
 	managed   uint32
 	revisions uint32 // in the database, all of them
 	version   uint32 // number of writes since it was created

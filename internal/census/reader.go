@@ -66,15 +66,15 @@ type Revision struct {
 	Value    []byte
 }
 
-// Revisions calls visit with every revision in the order of the file, until it returns an error.
+// Revisions calls visit with every revision of a key in the order of the file, until it returns an error.
 func (r *Reader) Revisions(visit func(Revision) error) error {
 	return r.database.each(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
 		w, err := parseWrite(revision, entry)
-		if err != nil {
+		if err != nil || !w.hasKey() {
 			return err
 		}
 		return visit(Revision{
-			Revision: w.revision, Position: int64(binary.BigEndian.Uint64(revision[9:])), Created: int64(wire.Find(entry, 2).Integer),
+			Revision: w.revision, Position: int64(w.position), Created: int64(wire.Find(entry, 2).Integer),
 			Lease: w.lease, Deleted: w.deleted, Key: w.key, Value: w.value,
 		})
 	})
@@ -93,6 +93,13 @@ func (r *Reader) Compacted() (revision int64, err error) {
 		return nil
 	})
 	return revision, err
+}
+
+// leastRevision returns the revision of the last compaction, or 1, with which etcd begins. A
+// compaction can remove the latest writes, if they were deletions.
+func (r *Reader) leastRevision() (int64, error) {
+	compacted, err := r.Compacted()
+	return max(compacted, 1), err
 }
 
 // Leases returns the IDs of all leases.

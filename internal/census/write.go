@@ -11,6 +11,7 @@ import (
 // of the page.
 type write struct {
 	revision int64
+	position uint32 // in its transaction
 	deleted  bool
 	key      []byte
 	value    []byte
@@ -28,12 +29,22 @@ const (
 
 var errNoRevision = errors.New("it has an entry that is no revision of etcd")
 
+// hasKey reports whether a client has written the entry. etcdutl snapshot restore --bump-revision
+// adds an empty one, which only sets the revision.
+func (w write) hasKey() bool { return len(w.key) > 0 }
+
+// before reports whether the write precedes another one. Pages are read in any order.
+func (w write) before(revision int64, position uint32) bool {
+	return w.revision < revision || (w.revision == revision && w.position < position)
+}
+
 func parseWrite(revision, entry []byte) (write, error) {
 	w := write{size: int64(len(revision) + len(entry))}
 	if len(revision) < revisionSize || len(revision) > revisionSize+1 || revision[8] != '_' {
 		return w, errNoRevision
 	}
 	w.revision = int64(binary.BigEndian.Uint64(revision))
+	w.position = uint32(binary.BigEndian.Uint64(revision[9:]))
 	w.deleted = len(revision) > revisionSize && revision[revisionSize] == deletionMark
 	for f, ok := range wire.Fields(entry) {
 		if !ok {

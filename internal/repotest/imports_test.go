@@ -23,13 +23,16 @@ var layers = []struct {
 	{"connections", []string{"internal/kubernetes/cascade", "internal/cause", "internal/datadir", "internal/space", "internal/etcd", "internal/pushgateway", "internal/backup/objectstore/access"}},
 	{"observation", []string{"internal/observe"}},
 	{"member metrics", []string{"internal/membermetrics"}},
-	{"storage and discovery", []string{"internal/discover", "internal/backup", "internal/backup/objectstore", "internal/store", "internal/store/sql", "internal/store/prometheus"}},
+	{"storage and discovery", []string{
+		"internal/discover", "internal/census", "internal/backup", "internal/backup/objectstore",
+		"internal/store", "internal/store/sql", "internal/store/prometheus",
+	}},
 	{"fleet and flags", []string{"internal/fleet", "internal/cli"}},
 	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/grpc", "benchmark/rpc/internal/socket"}},
 	{"lean benchmark engine", []string{"benchmark/rpc/h2"}}, // its tests compare it with grpc
 	{"features", []string{
 		"collector", "benchmark", "rules", "dashboards", "internal/alert",
-		"internal/ops", "internal/ops/snapshot", "internal/census", "internal/diagnose", "internal/diagnose/top", "internal/explain",
+		"internal/ops", "internal/ops/snapshot", "internal/diagnose", "internal/diagnose/top", "internal/explain",
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
 	{"lost data", []string{"internal/undelete", "internal/recovery"}},

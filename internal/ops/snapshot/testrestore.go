@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/logging"
 )
 
@@ -50,13 +51,12 @@ func testRestore(r *backup.Record, file, work string, minFree int64) (err error)
 		return fmt.Errorf("%s cannot be restored: %w", file, err)
 	}
 
-	status, err := etcdutl.Status(filepath.Join(data, "member", "snap", "db"))
+	status, err := ReadStatus(filepath.Join(data, "member", "snap", "db"))
 	if err != nil {
 		return fmt.Errorf("%s was restored, but cannot be read: %w", file, err)
 	}
 
-	// An empty database is at revision 1, but no key in it says so.
-	r.Revision, r.Keys, r.ProvenAt = max(status.Revision, 1), status.TotalKey, now()
+	r.Revision, r.Keys, r.ProvenAt = status.Revision, status.TotalKey, now()
 	return nil
 }
 
@@ -68,7 +68,18 @@ type Status = snapshot.Status
 func ReadStatus(database string) (s Status, err error) {
 	defer recoverAsError(&err, "the database is damaged")
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	return snapshot.NewV3(logging.SilentZap()).Status(database)
+	if s, err = snapshot.NewV3(logging.SilentZap()).Status(database); err != nil {
+		return s, err
+	}
+
+	// Unlike etcd, etcdutl counts the mark of --bump-revision as a key, and misses a revision that
+	// only the last compaction shows.
+	counted, err := census.Count(database)
+	if err != nil {
+		return s, err
+	}
+	s.TotalKey, s.Revision = int(counted.Keys), counted.Revision
+	return s, nil
 }
 
 // recoverAsError turns a panic into an error. If a member's database was damaged before the snapshot,
