@@ -52,7 +52,7 @@ func commands() []command {
 		{name: "member replace", help: memberReplaceHelp, add: withTrust(planned(replaceMember))},
 		{name: "member update", help: memberUpdateHelp, add: planned(updateMember), formats: []string{"protobuf"}, printsMembers: true},
 		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(planned(repairCorrupt))},
-		{name: "repair nospace", help: repairNoSpaceHelp, add: addRepairNoSpace},
+		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuota(addRepairNoSpace)},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},
 		{name: "unlock", help: unlockHelp, add: addUnlock},
 		{

@@ -42,6 +42,7 @@ type target struct {
 	hex    bool // JSON has the IDs of members in hexadecimal
 
 	trust string // --trust of the commands that compare the members' data
+	quota int64  // --db-quota-bytes; 0 if it was not set
 
 	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
 
@@ -177,6 +178,7 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key) != "" || t.skipVerify || !t.insecure
 	c.TLS.InsecureSkipVerify = c.TLS.InsecureSkipVerify || t.skipVerify
 
+	c.QuotaBytes = cmp.Or(t.quota, c.QuotaBytes)
 	if t.dialTimeout > 0 {
 		c.DialTimeout = t.dialTimeout
 	}
@@ -317,5 +319,6 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if err != nil {
 		c.Close()
 	}
+	t.warnOfUnusedQuota(&f)
 	return c, f, cli.Interrupted(ctx, err)
 }

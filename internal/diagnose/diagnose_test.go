@@ -83,9 +83,8 @@ func TestHostileNames(t *testing.T) {
 	v.HasQuorum = cluster.Known(true)
 	v.Members[0].Status.Revision = cluster.Known[int64](7)
 	v.List = []cluster.ListedMember{{ID: 1}}
-	v.Members[0].Alarms = map[string]bool{cluster.NoSpace: true}
 	view := fleet.View{Verdict: v, Endpoints: map[cluster.ID]string{1: "http://a';reboot;'\x1b]0;"}, Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{
-		{Code: "alarm_active", Member: "m0", Severity: cluster.Critical, Text: "full \u202elluf"},
+		{Code: "database_near_quota", Member: "m0", Severity: cluster.Critical, Text: "full \u202elluf"},
 	}}}
 	r := New(Input{View: view, Config: config.Cluster{Endpoints: []string{"http://a:1"}}, Now: time.Unix(2, 0)})
 	for _, format := range Formats {

@@ -27,8 +27,8 @@ func alarm(in Input, r cluster.HealthReason) []Step {
 	return freeSpace(in, r)
 }
 
-// freeSpace suggests what frees space, by the role of each member and by what fills its database,
-// and then to disarm NOSPACE if that is raised. This needs a quorum.
+// freeSpace suggests what frees space, which needs a quorum. Under NOSPACE, that is left to
+// ctl repair nospace, which checks the cluster before each step.
 func freeSpace(in Input, _ cluster.HealthReason) []Step {
 	v := &in.View.Verdict
 	raised := false
@@ -38,36 +38,28 @@ func freeSpace(in Input, _ cluster.HealthReason) []Step {
 		}
 		raised = raised || a.Type == cluster.NoSpace
 	}
-	if v.QuorumUnknown == cluster.UnknownLearnerOnly {
-		return []Step{{"Only learners answer, which reject the commands that free space. Add the client URL of a voting member to the endpoints, and run this diagnosis again.", nil}}
-	}
+
 	voters := servingVoters(in)
-	if !cluster.IsTrue(v.HasQuorum) || len(voters) == 0 {
+	switch {
+	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
+		return []Step{{Text: "Only learners answer, which reject the commands that free space. " +
+			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
+	case raised && !cluster.IsFalse(v.HasQuorum):
+		repair := Step{
+			Text: "Free space and disarm the alarm. This command prints its plan, and asks before it changes anything. " +
+				"If it refuses or cannot finish, it prints what to run next:",
+			Commands: []string{in.ctl("repair nospace" + space.QuotaFlag(in.View.Quotas))},
+		}
+		return append([]Step{repair}, asRoot(in)...)
+	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return nil
 	}
-
-	steps := asRoot(in)
-	survey := space.Of(v, in.View.Quotas)
-	disarm := Step{"When all databases are well below their quota, disarm the alarm:", []string{in.etcdctlAt(voters[0], "alarm disarm")}}
-	if raised && survey.Ample() {
-		disarm.Text = "No member that runs uses more than half of its quota, so the alarm has outlived its cause. Disarm it:"
-	} else {
-		steps = append(steps, stepsToFreeSpace(in, survey, voters, raised)...)
-	}
-	if !raised {
-		return steps
-	}
-
-	steps = append(steps, disarm)
-	for _, m := range survey.Down {
-		steps = append(steps, Step{space.Returning(m) + " Then run this diagnosis again.", nil})
-	}
-	return steps
+	return append(asRoot(in), shrinkBeforeAlarm(in, space.Of(v, in.View.Quotas), voters)...)
 }
 
-// stepsToFreeSpace returns the steps that make the databases smaller. It leaves out members that have
-// ample space, and keeps the history if that is not what takes the space.
-func stepsToFreeSpace(in Input, survey space.Survey, voters []cluster.ID, raised bool) []Step {
+// shrinkBeforeAlarm returns the steps for databases that still accept writes. It leaves out members
+// that have ample space, and keeps the history if that is not what takes the space.
+func shrinkBeforeAlarm(in Input, survey space.Survey, voters []cluster.ID) []Step {
 	// These reasons do not depend on how much of the quota is used.
 	bySize := slices.ContainsFunc(in.View.Health.Reasons, func(r cluster.HealthReason) bool {
 		return r.Code == "database_too_large" || r.Code == "database_filling_up"
@@ -94,11 +86,11 @@ func stepsToFreeSpace(in Input, survey space.Survey, voters []cluster.ID, raised
 	if onlyFreePages {
 		return steps
 	}
-	steps = append(compaction(in, first, raised), steps...)
+	steps = append(compaction(in, first), steps...)
 	if known && !bySize && data <= survey.Largest().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
-	return append(steps, whatFills(in, raised))
+	return append(steps, whatFills(in))
 }
 
 // servingVoters returns the voting members that have answered and serve reads, the leader last.
@@ -163,10 +155,10 @@ func compactedUnevenly(in Input) bool {
 }
 
 // compaction suggests to compact up to the current revision, unless etcd would reject that
-// because it has been done, or Kubernetes is about to do it. Its compactions stop during NOSPACE.
-func compaction(in Input, through cluster.ID, raised bool) []Step {
+// because it has been done, or Kubernetes is about to do it.
+func compaction(in Input, through cluster.ID) []Step {
 	stopped := func(r cluster.HealthReason) bool { return r.Code == "compaction_stopped" }
-	if cluster.IsTrue(in.View.Kubernetes) && !raised && !slices.ContainsFunc(in.View.Health.Reasons, stopped) {
+	if cluster.IsTrue(in.View.Kubernetes) && !slices.ContainsFunc(in.View.Health.Reasons, stopped) {
 		return nil
 	}
 
@@ -216,13 +208,11 @@ func defragmentation(in Input, voters []cluster.ID) []Step {
 
 // whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
 // is nearly full and still accepts writes.
-func whatFills(in Input, raised bool) Step {
-	command := "repair nospace --dry-run"
-	if raised {
-		command = "census"
-	}
+func whatFills(in Input) Step {
 	return Step{
-		"If a database is still large then, the current keys fill it: delete those that are not needed and run this diagnosis again, or raise --quota-backend-bytes (in its file, if etcd has a --config-file). This shows the largest prefixes, and changes nothing:",
-		[]string{in.ctl(command)},
+		Text: "If a database is still large then, the current keys fill it: delete those that are not needed and run " +
+			"this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
+			" This shows the largest prefixes, and changes nothing:",
+		Commands: []string{in.ctl("repair nospace --dry-run")},
 	}
 }

@@ -64,10 +64,16 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 
 	survey := f.survey()
 	if survey.Ample() {
-		p.advise("No member that runs uses more than half of its quota, so the alarm has outlived its cause. The history is kept.")
+		p.advise("No member that runs uses more than half of its quota, so the history is kept.")
+		if len(survey.Down) == 0 {
+			p.advise("The alarm has outlived its cause.")
+		}
 	} else {
 		r.free(&p, f)
 		p.Advice = append(p.Advice, f.forecast()...)
+	}
+	if err := checkQuotasKnown(survey); err != nil {
+		p.advise("The alarm will stay, because " + err.Error() + ".")
 	}
 	for _, m := range survey.Down {
 		p.advise(space.Returning(m) + " Then repeat this command.")
@@ -86,8 +92,8 @@ func (r RepairNoSpace) free(p *Plan, f *Facts) {
 	Defragment{Outage: r.Outage}.addAll(p, f)
 }
 
-// command returns the command line of this repair, in backticks.
-func (r RepairNoSpace) command(f *Facts) string {
+// command returns the command line of this repair, in backticks and with more flags.
+func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	words := "repair nospace"
 	if r.Keep > 0 {
 		words += fmt.Sprintf(" --keep-revisions=%d", r.Keep)
@@ -98,7 +104,7 @@ func (r RepairNoSpace) command(f *Facts) string {
 	if r.Behind {
 		words += " --ignore-watchers"
 	}
-	return f.quoted(words)
+	return f.quoted(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
 }
 
 func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
@@ -112,7 +118,10 @@ func (f *Facts) forecast() (advice []string) {
 
 	var keys float64 // The prefixes may be incomplete, so a low sum proves nothing.
 	for _, p := range f.Prefixes {
-		keys += float64(p.Bytes)
+		contains := func(other Prefix) bool { return other.Prefix != p.Prefix && strings.HasPrefix(p.Prefix, other.Prefix) }
+		if !slices.ContainsFunc(f.Prefixes, contains) {
+			keys += float64(p.Bytes)
+		}
 	}
 	largest := survey.Largest()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
@@ -156,6 +165,9 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 		}
 	}
 	if len(advice) > 0 {
+		if space.QuotaFlag(f.Quotas) != "" {
+			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
+		}
 		r.Keep = 0 // Deleted keys are history, too.
 		return finalError{fmt.Errorf("the alarm stays. %s Then run %s", strings.Join(advice, " "), r.command(f))}
 	}
@@ -165,10 +177,20 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 		return fmt.Errorf("the size of the database of %s is not known, because %s. If that member runs with enough space, or not at all, run %s",
 			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quoted("alarm disarm"))
 	}
-	if i := slices.IndexFunc(survey.Databases, func(d space.Database) bool { return d.Quota == 0 }); i >= 0 {
-		d := survey.Databases[i]
-		return finalError{fmt.Errorf("the quota of %s is not known: set db_quota_bytes in the configuration of the cluster. %s. If that is well below its --quota-backend-bytes (by default %s), run %s",
-			d.Label, d.Usage(), cluster.Bytes(cluster.DefaultQuota), f.quoted("alarm disarm"))}
+	if err := checkQuotasKnown(survey); err != nil {
+		return finalError{fmt.Errorf("%w. Run %s", err, r.command(f, "--db-quota-bytes=SIZE"))}
+	}
+	return nil
+}
+
+// checkQuotasKnown returns an error that names the missing flag if the quota of a member is unknown.
+func checkQuotasKnown(survey space.Survey) error {
+	for _, d := range survey.Databases {
+		if d.Quota == 0 {
+			return fmt.Errorf("the quota of %s is not known: it is not in its status, and was not found in its metrics. "+
+				"Give its quota-backend-bytes (by default 2GiB) with --db-quota-bytes, "+
+				"or as db_quota_bytes in the configuration of the cluster", d.Label)
+		}
 	}
 	return nil
 }
@@ -214,8 +236,10 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	case r.Keep > 0:
 		return fmt.Sprintf("%s, with the last %d revisions, which may be what fills it. Give those up, too.", d.Usage(), r.Keep)
 	}
-	return d.Usage() + " without history and free pages, so the current keys fill it. Restart the members one at a time with a larger --quota-backend-bytes, " +
-		"or delete keys that are no longer needed, which etcd still accepts: " + f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
+	return d.Usage() + " without history and free pages, so the current keys fill it. " +
+		"Restart the members one at a time with a larger --quota-backend-bytes. " + space.QuotaInFile +
+		" Or delete keys that are no longer needed, which etcd still accepts: " +
+		f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
 }
 
 // disarmAll disarms every NOSPACE alarm, including those of removed members.

@@ -8,6 +8,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
+// QuotaInFile belongs to all advice that names etcd's flag for the quota.
+const QuotaInFile = "If etcd has a --config-file, it ignores its flags: set quota-backend-bytes in that file."
+
+// QuotaFlag returns the flag of ctl repair nospace, after a space, that passes on the quota which
+// the user gave. It is "" if no member needs it.
+func QuotaFlag(quotas map[cluster.ID]cluster.Quota) string {
+	for _, q := range quotas {
+		if q.Source == cluster.QuotaFromConfig {
+			return fmt.Sprintf(" --db-quota-bytes=%.0f", q.Bytes)
+		}
+	}
+	return ""
+}
+
 // Advice is a text that ends with a colon if commands follow.
 type Advice struct {
 	Text     string
@@ -57,8 +71,9 @@ func (s Survey) RaiseQuota(d Database) Advice {
 	}
 	return Advice{
 		Text: fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
-			"Give etcd on the host of %s the flag --quota-backend-bytes=%s, and restart it while the other members are healthy:",
-			d.Usage(), other.Label, has, d.Label, flag),
+			"Give etcd on the host of %s the flag --quota-backend-bytes=%s, which needs a restart. %s "+
+			"Restart it while the other members are healthy:",
+			d.Usage(), other.Label, has, d.Label, flag, QuotaInFile),
 		Commands: []string{"systemctl restart etcd"},
 	}
 }
