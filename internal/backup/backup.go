@@ -50,6 +50,9 @@ type Record struct {
 	Replaces *Record `json:"replaces,omitempty"`
 }
 
+// SavedByUs reports whether etcd-monitor took the backup. Otherwise, TakenAt is an estimate.
+func (r Record) SavedByUs() bool { return r.ClusterID != "" || r.By != "" }
+
 // Member is what a restore needs to know about a member.
 type Member struct {
 	Name     string   `json:"name"`

@@ -37,9 +37,21 @@ func RecordPath(ctx context.Context, backend Backend, name string) string {
 
 // Describe returns the record of a backup on disk. Without one, it has only the time when the
 // backup was taken, as far as the file shows it.
-func Describe(ctx context.Context, file string) (Record, error) {
+func Describe(ctx context.Context, file string) (Record, error) { return describe(ctx, file, 0) }
+
+// DescribeCurrent is [Describe], but passes over the record of a file that was overwritten since.
+func DescribeCurrent(ctx context.Context, file string) (Record, error) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return Record{}, err
+	}
+	return describe(ctx, file, info.Size())
+}
+
+// describe compares the record with the file, unless size is 0.
+func describe(ctx context.Context, file string, size int64) (Record, error) {
 	at, name := Of(file)
-	r, err := ReadRecord(ctx, at, File{Name: name})
+	r, err := ReadRecord(ctx, at, File{Name: name, Size: size})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, err
 	}

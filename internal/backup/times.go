@@ -95,7 +95,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 // dated corrects the time in the record of another tool's backup. That time was not measured:
 // earlier versions took it from the first date in the name, which may be that of the node.
 func (r Record) dated(f File, seen time.Time) Record {
-	if r.ClusterID != "" || r.By != "" {
+	if r.SavedByUs() {
 		return r
 	}
 

@@ -122,5 +122,5 @@ func copiedDatabaseWarning(file string) string {
 	return file + " is not a snapshot, but a copy of a member's database file (member/snap/db). " +
 		"It has no hash, so changed bytes may stay unnoticed. " +
 		"It is only consistent if etcd was stopped when it was copied, and the last writes may be missing. " +
-		"etcdutl restores it with --skip-hash-check. If you have a recent snapshot, or a member that still starts, use that instead."
+		"etcdutl restores it with --skip-hash-check. Compare its revision with that of your other backups first."
 }

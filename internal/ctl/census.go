@@ -107,7 +107,7 @@ func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *ce
 		if result, err = census.Count(database); err != nil {
 			return fmt.Errorf("%s: %w", c.file, err)
 		}
-		r, err := backup.Describe(ctx, local)
+		r, err := backup.DescribeCurrent(ctx, local)
 		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 		return err
 	})

@@ -122,7 +122,13 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 	if s.target.output == "json" {
 		return printRecord(s.stdout, "json", file, r)
 	}
-	_, err := fmt.Fprintf(s.stdout, "%s can be restored: %d keys, revision %d, %d bytes, taken %s\n", file, r.Keys, r.Revision, r.Size, r.TakenAt.Format(time.RFC3339))
+
+	taken := r.TakenAt.Format(time.RFC3339)
+	if !r.SavedByUs() {
+		taken += " judging by the name or time of the file"
+	}
+	_, err := fmt.Fprintf(s.stdout, "%s can be restored: %d keys, revision %d, %d bytes, taken %s\n",
+		file, r.Keys, r.Revision, r.Size, taken)
 	return err
 }
 

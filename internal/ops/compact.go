@@ -70,7 +70,11 @@ func (c CompactHistory) add(p *Plan, f *Facts) {
 		if now < f.Revision() {
 			subject = "some members are only"
 		}
-		p.advise(fmt.Sprintf("There is nothing to compact: %s at revision %d, and the last %d are kept.", subject, now, max(c.Keep, now-before, 0)))
+		reason := fmt.Sprintf("up to %d revisions are to be kept", c.Keep)
+		if before > 0 {
+			reason = fmt.Sprintf("the revisions before %d were already removed", before)
+		}
+		p.advise(fmt.Sprintf("There is nothing to compact: %s at revision %d, and %s.", subject, now, reason))
 		return
 	}
 

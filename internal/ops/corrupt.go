@@ -138,7 +138,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 
 // noMajority describes what the members have, and how to come to a decision.
 func (f *Facts) noMajority() error {
-	text := "no majority of the voting members has the same data"
+	text := "no majority of the voting members was found to have the same data"
 	if f.voters() == 1 {
 		text = "the data of the only voting member cannot be compared with any others"
 	}

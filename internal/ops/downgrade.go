@@ -38,8 +38,8 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 	if f.downgrade() != to {
 		p.step(EnableDowngrade, nil, fmt.Sprintf("the cluster works like etcd %s, and its members convert their data, so that they can be restarted with it",
 			minor(to))).release = to
-		p.advise("Before you restart a member, take a backup with ctl snapshot save, and remove the flags that the older version lacks: " +
-			cluster.DowngradeGuide)
+		p.advise("Before you restart a member, take a backup with " + f.quoted("snapshot save FILE") +
+			", and remove the flags that the older version lacks: " + cluster.DowngradeGuide)
 	} else if err := f.checkStorageVersion(to); err != nil {
 		p.refuse(fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err))
 		return p
@@ -47,7 +47,7 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 
 	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. With the last one, the downgrade ends by itself.",
 		minor(to)))
-	p.advise("Until then, no newer member can join. To take it back: ctl downgrade cancel")
+	p.advise("Until then, no newer member can join. To take it back: " + f.quoted("downgrade cancel") + ".")
 	return p
 }
 
@@ -80,7 +80,8 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 	if open := f.downgrade(); open == to {
 		return nil
 	} else if open != (cluster.Release{}) {
-		return fmt.Errorf("a downgrade to etcd %s is enabled: complete it, or cancel it with ctl downgrade cancel", minor(open))
+		return fmt.Errorf("a downgrade to etcd %s is enabled: complete it, or cancel it with %s",
+			minor(open), f.quoted("downgrade cancel"))
 	}
 
 	if list := f.learners(); len(list) > 0 {

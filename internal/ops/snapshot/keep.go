@@ -95,7 +95,9 @@ func twoHistories(ours []backup.Found) string {
 			continue
 		}
 		if next.Name != "" && f.Record.Revision > next.Record.Revision {
-			return fmt.Sprintf("%s ends at revision %d, but the older %s at %d. They are from two clusters with the same name and ID, or from before and after a restore: move those of one of them to another directory",
+			return fmt.Sprintf("%s ends at revision %d, but the older %s at %d. "+
+				"They may be from two clusters with the same name and ID, from before and after a restore, "+
+				"or from a member that was behind: move those that do not belong here to another directory",
 				next.Name, next.Record.Revision, f.Name, f.Record.Revision)
 		}
 		next = f

@@ -146,7 +146,11 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 
 	var errs []error
 	for _, s := range found {
-		if !s.confirmed {
+		switch {
+		case s.confirmed:
+		case s.status.IsLearner:
+			o.notice(s.conn.URL + " is a learner: the latest writes may be missing from the backup")
+		default:
 			o.notice(s.conn.URL + " sees no quorum: the latest writes may be missing from the backup")
 		}
 		if s.doubt != "" {
@@ -172,14 +176,13 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 	return backup.Record{}, errors.Join(errs...)
 }
 
-// warnIfChanged warns if the member has changed during the backup. The backup still has
-// everything that was confirmed before it began.
+// warnIfChanged warns if the member has changed during the backup.
 func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 	switch now, failure := s.conn.Status(ctx); {
 	case failure != nil:
 		notice(s.conn.URL + " no longer answers after the backup: " + failure.Text)
 	case now.Leader != s.status.Leader:
-		notice("the leader changed during the backup, which contains everything written before it began")
+		notice("the leader changed during the backup")
 	}
 }
 

@@ -70,7 +70,7 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 
 	file := filepath.Join(directory, path.Base(name))
 	if _, err := os.Lstat(file); err == nil {
-		return "", fmt.Errorf("%s exists already: use this file, or remove it", file)
+		return "", fmt.Errorf("%s exists already, and was not compared with the backup: move it away", file)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
