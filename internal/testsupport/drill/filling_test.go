@@ -132,8 +132,8 @@ func withoutVariables(s *Site, m *Machine) string {
 // diagnosedRepair returns the first command that diagnose advises under NOSPACE, which must be the repair.
 func diagnosedRepair(m *Machine, flags ...string) string {
 	m.site.T.Helper()
-	commands := Printed(m.Diagnose("EtcdAlarmActive", flags...))
-	commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "export ") })
+	_, steps, _ := strings.Cut(m.Diagnose("EtcdAlarmActive", flags...), "NEXT STEPS")
+	commands := slices.DeleteFunc(Printed(steps), func(c string) bool { return strings.HasPrefix(c, "export ") })
 	m.site.Shows(commands[0], "repair nospace")
 	return commands[0]
 }

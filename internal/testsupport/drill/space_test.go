@@ -242,6 +242,7 @@ var noSpaceAsPrinted = []Drill{{
 		m1 := overflow(s, sameKeys)
 		removeThird(s)
 
+		s.Shows(m1.Run("etcd-monitor ctl repair nospace --dry-run --db-quota-bytes=1GiB"), "report their quotas")
 		m1.Run(diagnosedRepair(m1))
 		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
 		relieved(s, 2)
