@@ -52,6 +52,7 @@ var reasonsByText = []struct {
 	{"permission denied", cluster.ReasonDenied},
 	{"user name is empty", cluster.ReasonAuth},
 	{"user name not found", cluster.ReasonAuth},
+	{"auth: user not found", cluster.ReasonAuth},
 	{"invalid auth token", cluster.ReasonAuth},
 	{"authentication failed", cluster.ReasonAuth},
 	{"revision of auth store is old", cluster.ReasonAuth},

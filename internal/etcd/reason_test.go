@@ -34,6 +34,7 @@ func TestReasonOfAnswers(t *testing.T) {
 		{codes.InvalidArgument, "etcdserver: revision of auth store is old", cluster.ReasonAuth},
 		{codes.PermissionDenied, "etcdserver: permission denied", cluster.ReasonDenied},
 		{codes.Unknown, "auth: permission denied", cluster.ReasonDenied}, // 3.4 and 3.5
+		{codes.Unknown, "auth: user not found", cluster.ReasonAuth},      // 3.5, for the name in a certificate
 		{codes.Unavailable, "dial tcp 192.0.2.1:2379: connect: permission denied", cluster.ReasonUnreachable},
 		{codes.Unavailable, "etcdserver: no leader", cluster.ReasonNoLeader},
 		{codes.Unavailable, "etcdserver: request timed out", cluster.ReasonTimeout},
