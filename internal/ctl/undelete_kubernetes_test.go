@@ -56,3 +56,68 @@ func TestUndeleteObjects(t *testing.T) {
 	}
 	l.wantStored("/kubernetes.io/namespaces/", before)
 }
+
+func TestUndeleteWithoutOwnerReferences(t *testing.T) {
+	t.Parallel()
+	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
+	const object = `{"apiVersion":"v1","kind":"Any","metadata":{"uid":%q,"annotations":{"kubernetes.io/service-account.name":"a"}},` +
+		`"spec":{"claimRef":{"namespace":"shop","name":"a"}}}`
+	l.put("/registry/namespaces/shop", fmt.Sprintf(object, "shop"))
+
+	for selector, keys := range map[string][]string{
+		"--namespace=shop": {"services/specs/shop/a", "services/endpoints/shop/a"},
+		"--resource=pvc":   {"persistentvolumeclaims/shop/a", "persistentvolumes/disk"},
+		"--resource=sa":    {"serviceaccounts/shop/a", "secrets/shop/token"},
+		"--resource=crd":   {"apiextensions.k8s.io/customresourcedefinitions/widgets.example.com", "example.com/widgets/shop/a"},
+	} {
+		for i := range keys {
+			keys[i] = "/registry/" + keys[i]
+			l.put(keys[i], fmt.Sprintf(object, keys[i]))
+		}
+		want := l.stored("/registry/")
+		for _, key := range keys {
+			l.deletePrefix(key)
+		}
+
+		code, o, stderr := l.undelete(selector, "--yes")
+		if code != cli.ExitOK || !slices.Equal(listed(o, "create"), keys) {
+			t.Fatalf("%s: exit %d: %+v\n%s", selector, code, o.Plan.Keys, stderr)
+		}
+		l.wantStored("/registry/", want)
+	}
+}
+
+// TestUndeleteObjectsDoesNotGuess only plans, since a run waits before it creates a namespace.
+func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
+	t.Parallel()
+	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
+	for i, c := range []struct{ script, says string }{
+		{script: "ns a b -a -b", says: "may be the end of a loop"},
+		{script: "ns a dying -a -ns ns b -b", says: "1 key of 1 earlier deletion"},
+		{script: "ns a b backup -a -b b compact", says: "may have left them out on purpose"},
+		{script: "ns a b backup -a compact dying -b -ns", says: "does not show when"},
+		{script: "ns a b dying -a compact -b -ns", says: "the state before it is compacted"},
+	} {
+		namespace := fmt.Sprint("shop", i)
+		args := []string{"undelete", "--namespace=" + namespace, "--yes", "--dry-run"}
+		for word := range strings.FieldsSeq(c.script) {
+			name, deletes := strings.CutPrefix(word, "-")
+			key := "/registry/configmaps/" + namespace + "/" + name
+			if name == "ns" || name == "dying" {
+				key = "/registry/namespaces/" + namespace
+			}
+
+			switch {
+			case word == "backup" || word == "compact":
+				args = append(args, l.act("", word)[4:]...)
+			case deletes:
+				l.deletePrefix(key)
+			case word == "dying":
+				l.put(key, modelObject(key, `,"deletionTimestamp":"2026-01-01T00:00:00Z"`))
+			default:
+				l.put(key, modelObject(key, ""))
+			}
+		}
+		l.expect(cli.ExitFailed, args, c.says)
+	}
+}

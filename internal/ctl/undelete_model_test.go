@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,7 +28,7 @@ const fewTxnOps = "--max-txn-ops=5"
 
 func TestUndeleteAgainstModel(t *testing.T) {
 	t.Parallel()
-	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 6)
+	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 5)
 }
 
 // TestSoakUndelete plays more rounds, with three members of every release.
@@ -55,12 +56,16 @@ func walkUndelete(t *testing.T, o etcdtest.Options, rounds uint64) {
 			undeleteLab: l, random: rand.New(rand.NewPCG(seed, 0)), prefix: fmt.Sprintf("/seed-%d/", seed),
 			now: keyState{}, leases: map[int64]bool{0: true}, seen: seen,
 		}
+		if seed%5 == 0 {
+			m.namespace = fmt.Sprintf("seed-%d-shop", seed)
+			m.prefix = "/registry/configmaps/" + m.namespace + "/"
+		}
 		m.play(seed)
 	}
 
 	t.Logf("%v", seen)
 	// On a busy machine, each of a few kills may come after the process has finished.
-	if seen["keys"] == 0 || seen["left out"] == 0 || seen["kills"] == 0 && rounds > 20 {
+	if seen["keys"] == 0 || seen["left out"] == 0 || (seen["kills"]*seen["doubts"] == 0 && rounds > 20) {
 		t.Errorf("the walk has missed cases: %v", seen)
 	}
 }
@@ -77,7 +82,9 @@ type keyModel struct {
 	*undeleteLab
 	random *rand.Rand
 	prefix string
-	seen   map[string]int // how often each case came up
+	// namespace is that of Kubernetes if the keys are its objects, otherwise empty.
+	namespace string
+	seen      map[string]int // how often each case came up
 
 	now       keyState
 	past      []pastState // the oldest first
@@ -88,54 +95,108 @@ type keyModel struct {
 type pastState struct {
 	revision int64
 	keys     keyState
-	deleted  []string // by this revision
 }
 
+// play makes mistakes on the same keys, and undoes each. The backup is older than some of them.
 func (m *keyModel) play(seed uint64) {
+	selector := []string{"--prefix", m.prefix}
+	if m.namespace != "" {
+		selector = []string{"--namespace=" + m.namespace}
+		m.put(m.namespaceKey(), modelObject(m.namespace, ""))
+	}
 	for i := 0; i < 150; i += 5 {
-		m.change("", m.key(i), m.key(i+1), m.key(i+2), m.key(i+3), m.key(i+4))
+		m.change("", m.key(i), m.key(i+1), m.key(i+2), m.key(i+3))
 	}
-	m.walk(25, true)
-	file, saved := filepath.Join(m.t.TempDir(), "backup.db"), m.past[len(m.past)-1]
+	m.walk(25)
+	file, saved := filepath.Join(m.t.TempDir(), "a backup.db"), maps.Clone(m.now)
 	m.ok("snapshot", "save", "--no-proof", file)
-	m.walk(15, true)
-	m.change(m.prefix + []string{"", "0", "1"}[m.random.IntN(3)])
-	m.revokeUnused()
-	m.walk(m.random.IntN(3), seed%3 == 2)
-	m.change("", m.key(m.random.IntN(150)))
 
-	args := []string{"--prefix", m.prefix, "--yes"}
-	var chosen keyState
-	switch seed % 3 {
-	case 0:
-		chosen = m.latestGroup()
-	case 1:
-		readable := slices.DeleteFunc(slices.Clone(m.past), func(s pastState) bool { return s.revision < m.compacted })
-		at := readable[m.random.IntN(len(readable))]
-		chosen, args = at.keys, append(args, fmt.Sprintf("--rev=%d", at.revision))
-	case 2:
-		chosen, args = m.fromBackup(saved), append(args, "--from="+file)
-	}
+	for n := range uint64(2) {
+		m.walk(15 * m.random.IntN(2))
+		m.change("", m.key(4), m.key(9), m.key(104), m.key(109))
+		chosen, deletion := m.mistake(m.namespace != "" && n == 0)
 
-	withoutLease := m.random.IntN(2) == 0
-	if withoutLease {
-		args = append(args, "--without-lease")
-	}
-	m.undeleteAndCompare(args, m.creatable(chosen, withoutLease), seed%4 == 1)
+		args := append(slices.Clone(selector), "--yes")
+		switch (seed + n) % 3 {
+		case 1:
+			readable := slices.DeleteFunc(slices.Clone(m.past), func(s pastState) bool {
+				return s.revision < m.compacted || s.revision >= deletion[0]
+			})
+			at := readable[m.random.IntN(len(readable))]
+			chosen, args = at.keys, append(args, fmt.Sprintf("--rev=%d", at.revision))
+		case 2:
+			args = append(args, "--from="+file)
+			for key, k := range chosen {
+				chosen[key] = storedKey{value: cmp.Or(saved[key].value, k.value), lease: k.lease}
+			}
+		}
 
-	// Neither a repeated run nor one after a compaction goes on to other keys.
-	if seed%3 != 2 && m.random.IntN(2) == 0 {
-		m.compact(m.revision())
-	}
-	if _, outcome, _ := m.undelete(args...); len(outcome.Plan.Steps) > 0 {
-		m.t.Errorf("%s: a repeated run creates %q", args, listed(outcome, "create"))
+		withoutLease := m.random.IntN(2) == 0
+		if withoutLease {
+			args = append(args, "--without-lease")
+		}
+		m.undeleteAndCompare(m.choose(args, deletion), m.creatable(chosen, withoutLease), (seed+n)%4 == 1)
 	}
 }
 
-func (m *keyModel) key(i int) string { return fmt.Sprintf("%s%03d\x00\xff", m.prefix, i) }
+func (m *keyModel) key(i int) string {
+	if m.namespace != "" {
+		return fmt.Sprintf("%s%03d", m.prefix, i)
+	}
+	return fmt.Sprintf("%s%03d\x00\xff", m.prefix, i)
+}
+
+func (m *keyModel) namespaceKey() string { return "/registry/namespaces/" + m.namespace }
+
+func modelObject(uid, metadata string) string {
+	return fmt.Sprintf(`{"apiVersion":"v1","kind":"Any","metadata":{"uid":"%x"%s}}`, uid, metadata)
+}
+
+// mistake deletes a prefix, keys one by one, or the namespace, and lets life go on. It returns the deleted keys,
+// and the first and the last revision that deleted them.
+func (m *keyModel) mistake(namespace bool) (deleted keyState, revisions [2]int64) {
+	deleted, revisions[0] = maps.Clone(m.now), m.revision()+1
+	switch {
+	case namespace:
+		m.put(m.namespaceKey(), modelObject(m.namespace, `,"deletionTimestamp":"2026-01-01T00:00:00Z"`))
+		m.change(m.prefix + "0")
+		m.change(m.prefix)
+		m.deletePrefix(m.namespaceKey())
+		return deleted, [2]int64{revisions[0], m.revision()}
+	case m.random.IntN(3) == 0:
+		for i := range 30 {
+			m.change(m.key(i))
+		}
+	default:
+		m.change(m.prefix + []string{"", "0", "1"}[m.random.IntN(3)])
+	}
+	revisions[1] = m.revision()
+	maps.DeleteFunc(deleted, func(key string, _ storedKey) bool { return m.now[key] != storedKey{} })
+
+	m.revokeUnused()
+	switch m.random.IntN(4) {
+	case 0:
+		m.revoke()
+	case 1:
+		m.change(m.key(m.random.IntN(150)))
+	}
+	m.change("", m.key(m.random.IntN(150)))
+	return deleted, revisions
+}
+
+// choose names the deletion only if the command asks for that. Otherwise, it must find the mistake itself.
+func (m *keyModel) choose(args []string, deletion [2]int64) []string {
+	_, _, stderr := m.undelete(append(slices.Clone(args), "--dry-run")...)
+	if !strings.Contains(stderr, "not clear which deletion") {
+		m.seen["clear"]++
+		return args
+	}
+	m.seen["doubts"]++
+	return append(args, fmt.Sprintf("--deletion=%d-%d", deletion[0], deletion[1]))
+}
 
 // walk makes random changes.
-func (m *keyModel) walk(steps int, compactions bool) {
+func (m *keyModel) walk(steps int) {
 	for range steps {
 		a, b := m.random.IntN(75), 75+m.random.IntN(75)
 		switch n := m.random.IntN(20); {
@@ -149,7 +210,7 @@ func (m *keyModel) walk(steps int, compactions bool) {
 			m.change(fmt.Sprintf("%s%02d", m.prefix, b/10))
 		case n < 18:
 			m.revoke()
-		case compactions:
+		default:
 			m.compact(m.past[len(m.past)-1-m.random.IntN(4)].revision)
 		}
 	}
@@ -161,7 +222,7 @@ func (m *keyModel) change(prefix string, keys ...string) {
 	if prefix != "" {
 		changes = append(changes, clientv3.OpDelete(prefix, clientv3.WithPrefix()))
 	}
-	deleted := m.remove(func(key string, _ storedKey) bool { return prefix != "" && strings.HasPrefix(key, prefix) })
+	maps.DeleteFunc(m.now, func(key string, _ storedKey) bool { return prefix != "" && strings.HasPrefix(key, prefix) })
 
 	for _, key := range keys {
 		value := make([]byte, []int{8, 8, 100, 5000}[m.random.IntN(4)])
@@ -169,22 +230,15 @@ func (m *keyModel) change(prefix string, keys ...string) {
 			value[i] = byte(m.random.Uint32())
 		}
 		k := storedKey{value: string(value), lease: m.someLease()}
+		if m.namespace != "" {
+			k = storedKey{value: modelObject(k.value[:8], "")}
+		}
 		m.now[key], changes = k, append(changes, clientv3.OpPut(key, k.value, clientv3.WithLease(clientv3.LeaseID(k.lease))))
 	}
 
 	resp, err := m.client.Txn(m.t.Context()).Then(changes...).Commit()
 	etcdtest.OK(m.t, err)
-	m.past = append(m.past, pastState{revision: resp.Header.Revision, keys: maps.Clone(m.now), deleted: deleted})
-}
-
-func (m *keyModel) remove(gone func(string, storedKey) bool) (deleted []string) {
-	for key, k := range m.now {
-		if gone(key, k) {
-			deleted = append(deleted, key)
-			delete(m.now, key)
-		}
-	}
-	return deleted
+	m.past = append(m.past, pastState{revision: resp.Header.Revision, keys: maps.Clone(m.now)})
 }
 
 // someLease returns a new lease now and then, otherwise 0.
@@ -207,8 +261,8 @@ func (m *keyModel) revoke() {
 		resp, err := m.client.Revoke(m.t.Context(), clientv3.LeaseID(id))
 		etcdtest.OK(m.t, err)
 		m.leases[id] = false
-		deleted := m.remove(func(_ string, k storedKey) bool { return k.lease == id })
-		m.past = append(m.past, pastState{revision: resp.Header.Revision, keys: maps.Clone(m.now), deleted: deleted})
+		maps.DeleteFunc(m.now, func(_ string, k storedKey) bool { return k.lease == id })
+		m.past = append(m.past, pastState{revision: resp.Header.Revision, keys: maps.Clone(m.now)})
 		return
 	}
 }
@@ -238,36 +292,6 @@ func (m *keyModel) compact(revision int64) {
 	}
 }
 
-// latestGroup returns the keys of the last deletion, as they were before it.
-func (m *keyModel) latestGroup() keyState {
-	chosen := keyState{}
-	for i, s := range slices.Backward(m.past) {
-		if len(s.deleted) > 0 && s.revision > m.compacted {
-			for _, key := range s.deleted {
-				chosen[key] = m.past[i-1].keys[key]
-			}
-			break
-		}
-	}
-	return chosen
-}
-
-// fromBackup returns the keys of a backup without those whose last deletion is known, and is not the latest.
-func (m *keyModel) fromBackup(saved pastState) keyState {
-	lastDeleted, latest := map[string]int64{}, int64(0)
-	for _, s := range m.past {
-		for _, key := range s.deleted {
-			if _, inBackup := saved.keys[key]; inBackup && s.revision > max(m.compacted, saved.revision) {
-				lastDeleted[key], latest = s.revision, s.revision
-			}
-		}
-	}
-
-	chosen := maps.Clone(saved.keys)
-	maps.DeleteFunc(chosen, func(key string, _ storedKey) bool { return lastDeleted[key] > 0 && lastDeleted[key] < latest })
-	return chosen
-}
-
 // creatable returns those of the chosen keys that must come back.
 func (m *keyModel) creatable(chosen keyState, withoutLease bool) keyState {
 	want := keyState{}
@@ -289,21 +313,21 @@ func (m *keyModel) creatable(chosen keyState, withoutLease bool) keyState {
 // undeleteAndCompare runs the command while another client writes some of the same keys.
 func (m *keyModel) undeleteAndCompare(args []string, want keyState, kill bool) {
 	keys := slices.Sorted(maps.Keys(want))
-	var planned []string
-	for _, key := range keys {
-		planned = append(planned, ops.ShowKey(key))
-	}
-	if _, outcome, _ := m.undelete(append(slices.Clone(args), "--dry-run")...); !slices.Equal(listed(outcome, "create"), planned) {
-		m.t.Fatalf("%s: planned %s, want %s; %s", args, listed(outcome, "create"), planned, outcome.Plan.Refusals)
-	}
 	if len(want) == 0 {
 		return
 	}
 
-	if kill {
-		m.killMidway(args)
-	}
 	maps.Copy(m.now, want)
+	command := slices.Concat([]string{m.endpoints, "undelete"}, args)
+	if kill {
+		command = m.killMidway(args)
+		// What is deleted now stays deleted, whether the run has brought it back or not.
+		existing := slices.Sorted(maps.Keys(m.stored(m.prefix)))
+		for _, key := range []string{keys[0], existing[len(existing)-1]} {
+			m.deletePrefix(key)
+			delete(m.now, key)
+		}
+	}
 	theirs := slices.DeleteFunc(keys, func(string) bool { return m.random.IntN(10) > 0 })
 	for _, key := range theirs {
 		m.now[key] = storedKey{value: "theirs"}
@@ -311,13 +335,23 @@ func (m *keyModel) undeleteAndCompare(args []string, want keyState, kill bool) {
 
 	stop := m.writeMeanwhile(theirs)
 	defer stop()
-	code, outcome, stderr := m.undelete(args...)
+	code, stdout, stderr := runArgs(m.t, command...)
 	stop()
 	if code != cli.ExitOK {
-		m.t.Fatalf("%s: exit %d: %s", args, code, stderr)
+		m.t.Fatalf("%s: exit %d: %s%s", command, code, stdout, stderr)
 	}
-	if outcome.Result != nil {
-		m.seen["appeared meanwhile"] += outcome.Result.Steps[0].Keys.Existed
+	m.seen["appeared meanwhile"] += strings.Count(stdout, "appeared meanwhile")
+	m.compare(command)
+
+	// A repeated run may be refused, but does not go on to other keys.
+	runArgs(m.t, command...)
+	m.compare(command)
+}
+
+// compare checks that the cluster has the keys of the model, and no others.
+func (m *keyModel) compare(args []string) {
+	if m.namespace != "" {
+		m.wantStored(m.namespaceKey(), keyState{m.namespaceKey(): {value: modelObject(m.namespace, "")}})
 	}
 
 	got := m.stored(m.prefix)
@@ -361,8 +395,9 @@ func (m *keyModel) writeMeanwhile(keys []string) (stop func()) {
 	}
 }
 
-// killMidway runs the command in a process, and kills that when it has created its first keys.
-func (m *keyModel) killMidway(args []string) {
+// killMidway runs the command in a process, and kills that when it has created its first keys. It returns
+// the command that was printed to continue.
+func (m *keyModel) killMidway(args []string) []string {
 	ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
 	defer cancel()
 	created := m.client.Watch(ctx, m.prefix, clientv3.WithPrefix(), clientv3.WithRev(m.revision()+1))
@@ -370,6 +405,8 @@ func (m *keyModel) killMidway(args []string) {
 	work := m.t.TempDir()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestUndeleteProcess$")
 	cmd.Env = append(os.Environ(), "UNDELETE_ARGS="+strings.Join(slices.Concat([]string{m.endpoints, "undelete", "--work-dir=" + work}, args), "\n"))
+	var out strings.Builder
+	cmd.Stdout = &out
 	etcdtest.OK(m.t, etcdtest.StartCommand(cmd))
 	first := <-created
 	_ = cmd.Process.Kill() // It may have finished.
@@ -384,6 +421,12 @@ func (m *keyModel) killMidway(args []string) {
 	if len(m.stored(ops.OwnPrefix)) > 0 {
 		m.seen["kills"]++
 	}
+
+	commands := printedCommands(m.t, out.String(), "after an interruption: ")
+	if len(commands) != 1 {
+		m.t.Fatalf("%s: no command to continue in:\n%s", args, &out)
+	}
+	return commands[0]
 }
 
 // TestUndeleteProcess is the process that killMidway starts.
@@ -392,7 +435,7 @@ func TestUndeleteProcess(t *testing.T) {
 	if args == "" {
 		t.Skip("only TestUndeleteAgainstModel runs it")
 	}
-	if code, _, stderr := runArgs(t, strings.Split(args, "\n")...); code != cli.ExitOK {
-		t.Fatal(stderr)
+	if code := Run(t.Context(), strings.Split(args, "\n"), os.Stdout, os.Stdout); code != cli.ExitOK {
+		t.Fatalf("exit %d", code)
 	}
 }

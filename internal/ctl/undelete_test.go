@@ -167,7 +167,7 @@ func TestUndeleteFromHistory(t *testing.T) {
 	l.expect(cli.ExitFailed, strings.Fields("undelete /old --rev=4 --yes"), "--rev=4 is compacted")
 	l.wantStored("/", want)
 
-	for _, line := range []string{"", "--prefix", "a --rev=0", "a --rev=x", "a --from=", "/etcd-monitor/operation"} {
+	for _, line := range []string{"", "--prefix", "a --rev=0", "a --rev=x", "a --from=", "a --deletion=5-4", "/etcd-monitor/operation"} {
 		l.expect(cli.ExitUsage, strings.Fields("undelete "+line))
 	}
 }
@@ -186,7 +186,10 @@ func TestUndeleteOfOverwrittenKeys(t *testing.T) {
 
 	const named = "to 1 key, last to /routes/a"
 	l.expect(cli.ExitFailed, strings.Fields("undelete /routes/ --prefix --dry-run"), named, before)
-	l.expect(cli.ExitOK, strings.Fields("undelete /routes/a --dry-run"), named, before)
+	text := l.expect(cli.ExitOK, strings.Fields("undelete /routes/a --dry-run"), named, before)
+	if old := l.follow(text, "the old value: ", cli.ExitOK); !strings.Contains(old, "with plugins") {
+		t.Errorf("the old value is %q", old)
+	}
 	l.expect(cli.ExitOK, []string{"undelete", "/routes/", "--prefix", "--dry-run", "--from=" + backup}, named, before)
 	l.compactAll()
 	l.expect(cli.ExitOK, []string{"undelete", "/routes/", "--prefix", "--dry-run", "--from=" + backup}, named, "is in the backup")
@@ -241,8 +244,12 @@ func TestUndeleteFromBackup(t *testing.T) {
 	// Another tool has packed it, and left no record.
 	packed := packBackup(t, dir+"/2.db")
 	fromPacked := strings.Fields("undelete --prefix /a/ --yes --from=" + packed)
-	l.expect(cli.ExitOK, fromPacked, "deleted earlier (1)", "9 verified")
-	l.expect(cli.ExitOK, fromPacked, "nothing to do")
+	choices := l.expect(cli.ExitFailed, fromPacked, "not clear which deletion")
+	for _, want := range []string{"deleted earlier (1)", "nothing to do"} {
+		if text := l.follow(choices, `^  9 missing keys.*\n +`, cli.ExitOK); !strings.Contains(text, want) {
+			t.Errorf("no %q in:\n%s", want, text)
+		}
+	}
 	l.compactAll()
 	l.expect(cli.ExitFailed, fromPacked, "back already", "--force")
 	l.wantStored("/a/", want)
@@ -410,6 +417,11 @@ func TestUndeleteInterrupted(t *testing.T) {
 	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --yes"), "holds the lock")
 	l.ok("unlock", "--yes")
 
-	l.ok("undelete", "--prefix", "/a/", "--yes")
+	if missing := 300 - len(l.stored("/a/")); !strings.Contains(out.String(), fmt.Sprintf("Still missing (%d)", missing)) {
+		t.Errorf("%d keys are missing:\n%s", missing, &out)
+	}
+	l.deletePrefix("/a/000000")
+	delete(want, "/a/000000")
+	l.follow(out.String(), "To continue exactly this run: ", cli.ExitOK)
 	l.wantStored("/a/", want)
 }
