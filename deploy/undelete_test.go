@@ -64,7 +64,8 @@ func TestKubernetesUndelete(t *testing.T) {
 		}
 	}
 	k.mustCtl(t, "undelete", "--resource=crd", "--name=widgets.history.example.com", "--yes")
-	if again := k.mustCtl(t, "undelete", "--namespace=history", "--yes"); strings.Contains(again, "To be created") {
+	deletion := regexp.MustCompile(`--deletion=\d+`).FindString(plan) // The controllers may have deleted something since.
+	if again := k.mustCtl(t, "undelete", "--namespace=history", deletion, "--yes"); strings.Contains(again, "To be created") {
 		t.Errorf("a repeated run moves on:\n%s", again)
 	}
 

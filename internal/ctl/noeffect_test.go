@@ -36,7 +36,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"snapshot diff":    {"a.db a.db", "work-dir min-free keys prefix"},
 	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes"},
 	"census":           {"", "since work-dir min-free push live"},
-	"undelete":         {"key --dry-run", "dry-run yes prefix from rev without-lease force namespace resource name etcd-prefix work-dir min-free"},
+	"undelete":         {"key --dry-run", "dry-run yes prefix from rev deletion without-lease force namespace resource name etcd-prefix work-dir min-free"},
 	"cas":              {"key old new", "absent prev-revision command-timeout"},
 	"batch":            {"commands", "continue-on-error"},
 }

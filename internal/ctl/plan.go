@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,6 +25,8 @@ type changeFlags struct {
 	target *target
 	dryRun bool
 	yes    bool
+	// countKeys is set by undelete, which ends with a count of what is still missing.
+	countKeys func(finished bool) *ops.KeyResult
 }
 
 func addChange(cmd *kingpin.CmdClause, t *target) *changeFlags {
@@ -101,18 +104,13 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	case ask && !f.target.confirm(stderr):
 		err = errNotConfirmed
 	default:
-		printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)
-		var r ops.Result
-		r, err = c.Run(ctx, o, p, func(r ops.Result) {
-			if !asJSON {
-				printSteps(r)
-			}
-			printProgress(r)
-		})
-		result = &r
-		if r.State == ops.Cancelled {
-			err = errors.New(r.Error)
-		}
+		result, err = f.carryOut(ctx, c, o, p, text, stderr)
+	}
+
+	outcome := Outcome{Plan: p, Result: result}
+	if f.countKeys != nil && !f.dryRun && (err == nil || result != nil) {
+		outcome.Keys = f.countKeys(err == nil)
+		err = cmp.Or(err, incomplete(outcome.Keys))
 	}
 
 	var response *ops.Response
@@ -120,12 +118,37 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		response = c.Response(o, p, result)
 	}
 	if asJSON {
-		return errors.Join(err, printJSON(stdout, Outcome{p, result}.withResponse(response, f.target.hex)))
+		return errors.Join(err, printJSON(stdout, outcome.withResponse(response, f.target.hex)))
+	}
+	if outcome.Keys != nil {
+		printKeyResult(text, p.Keys, outcome.Keys)
 	}
 	if result != nil && err == nil {
 		printResult(text, result)
 	}
 	return errors.Join(err, printResponse(stdout, f.target.output, response))
+}
+
+// carryOut executes a plan, and prints its progress.
+func (f *changeFlags) carryOut(
+	ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, text, stderr io.Writer,
+) (*ops.Result, error) {
+	asJSON := f.target.output == "json"
+	if asJSON && p.Keys != nil {
+		printOwnCommand(stderr, p.Keys) // A process that is killed prints no JSON.
+	}
+
+	printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)
+	r, err := c.Run(ctx, o, p, func(r ops.Result) {
+		if !asJSON {
+			printSteps(r)
+		}
+		printProgress(r)
+	})
+	if r.State == ops.Cancelled {
+		err = errors.New(r.Error)
+	}
+	return &r, err
 }
 
 // printJSON prints a value as JSON for people and programs.
@@ -179,6 +202,10 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 	}
 	for _, what := range p.Advice {
 		fmt.Fprintf(&b, "  %s\n", what)
+	}
+	if p.Keys != nil {
+		printChoices(&b, p.Keys.Choices)
+		printOwnCommand(&b, p.Keys)
 	}
 
 	_, err := io.WriteString(w, b.String())

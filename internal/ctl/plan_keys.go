@@ -3,6 +3,7 @@ package ctl
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/undelete"
 )
 
 // How much of a plan is printed as text. JSON has all of it.
@@ -30,23 +32,63 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 			if g.Chosen {
 				chosen = "yes"
 			}
-			_, _ = fmt.Fprintf(t, "  %d\t%d\t%d\t%s\t%s\n", g.Revision, g.Keys, g.Missing, chosen, g.First)
+			revisions := undelete.Span{First: g.Revision, Last: max(g.Revision, g.UndatedUntil)}
+			_, _ = fmt.Fprintf(t, "  %s\t%d\t%d\t%s\t%s\n", revisions, g.Keys, g.Missing, chosen, g.First)
 		}
 		_ = t.Flush()
 		printRest(w, len(p.Groups)-shownGroups)
 	}
 
 	for _, l := range p.Lists {
-		fmt.Fprintf(w, "%s (%d):\n", l.Title, len(l.Keys))
-		for _, key := range l.Keys[:min(len(l.Keys), shownKeys)] {
-			fmt.Fprintf(w, "  %s\n", key)
-		}
-		printRest(w, len(l.Keys)-shownKeys)
+		printKeys(w, l.Title, l.Keys)
 	}
 	w.WriteString("What will be done:\n")
 }
 
-func printRest(w *strings.Builder, more int) {
+func printKeys(w io.Writer, title string, keys []string) {
+	fmt.Fprintf(w, "%s (%d):\n", title, len(keys))
+	for _, key := range keys[:min(len(keys), shownKeys)] {
+		fmt.Fprintf(w, "  %s\n", key)
+	}
+	printRest(w, len(keys)-shownKeys)
+}
+
+func printChoices(w io.Writer, choices []ops.KeyChoice) {
+	if len(choices) > 0 {
+		fmt.Fprintln(w, "Choose one, or give --deletion any other range of the table:")
+	}
+	for _, c := range choices {
+		fmt.Fprintf(w, "  %s:\n    %s\n", c.Text, c.Command)
+	}
+}
+
+// printOwnCommand prints the command that continues a run. That is done beforehand, since it may be killed.
+func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
+	if p.Command != "" {
+		fmt.Fprintf(w, "For exactly this plan, also after an interruption: %s\n", p.Command)
+	}
+}
+
+// printKeyResult prints which keys are missing at the end, and where they can be had.
+func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
+	if len(r.Missing) > 0 {
+		printKeys(w, "Still missing", r.Missing)
+	}
+
+	chosen := slices.ContainsFunc(p.Groups, func(g ops.KeyGroup) bool { return g.Chosen })
+	switch {
+	case r.Uncounted != "":
+		fmt.Fprintf(w, "Not all keys could be counted, because %s.\n", r.Uncounted)
+	case chosen && len(r.Missing) == 0:
+		fmt.Fprintln(w, "Checked: the chosen keys exist, except any that were left out or whose lease has ended.")
+	}
+
+	for _, text := range r.Advice {
+		fmt.Fprintln(w, text)
+	}
+}
+
+func printRest(w io.Writer, more int) {
 	if more > 0 {
 		fmt.Fprintf(w, "  and %d more, which -w json lists\n", more)
 	}

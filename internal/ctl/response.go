@@ -13,6 +13,8 @@ import (
 type Outcome struct {
 	Plan   ops.Plan    `json:"plan"`
 	Result *ops.Result `json:"result"` // null if nothing was done
+	// Keys is only set by undelete, unless its plan was refused or not confirmed.
+	Keys *ops.KeyResult `json:"keys,omitempty"`
 }
 
 // withResponse returns the outcome with the fields that etcdctl prints for the same command. r

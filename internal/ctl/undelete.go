@@ -8,26 +8,22 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/backup/objectstore"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/undelete"
 )
 
 const undeleteHelp = "Bring back deleted keys, from the history of the cluster or from a backup. " +
 	"By default, these are the keys of the latest deletion, with their last values. " +
+	"If another deletion may be meant, it prints a command for each, and refuses --yes. " +
+	"It fails if keys are still missing at the end. " +
 	"It never changes a key that exists, and never prints values."
 
 // A selection returns the chooser that its flags and arguments ask for, or nil if none of them was given.
@@ -79,6 +75,8 @@ type undeleteCommand struct {
 
 func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u := &undeleteCommand{change: addChange(cmd, t)}
+	yes := cmd.GetFlag("yes")
+	yes.SetValue(repeatableSwitch{yes.Model().Value})
 	for _, s := range undeleteSelections {
 		u.selections = append(u.selections, s.declare(cmd))
 	}
@@ -87,6 +85,9 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"Default: the history of the cluster.", parseBackupName).PlaceHolder("BACKUP")
 	cli.SetFlag(cmd, &u.request.Revision, "rev", "", "Bring back all selected keys that existed at this revision and were deleted after it, with the values that they had then. "+
 		"Default: the revision before the latest deletion.", parseRevision).PlaceHolder("REVISION")
+	cli.SetFlag(cmd, &u.request.Deletion, "deletion", "", "Undo only the deletion at this revision in the table of the plan, "+
+		"or those in a range such as 12-40. Default: the latest one, or with --rev all after it.",
+		undelete.ParseSpan).PlaceHolder("REVISIONS")
 	cmd.Flag("without-lease", "Also bring back keys whose lease is gone. They get no lease, and never expire.").BoolVar(&u.request.WithoutLease)
 	cmd.Flag("force", "Override the refusals that name this flag, such as that of a backup of another cluster.").BoolVar(&u.request.Force)
 	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, and for a copy of a backup that is packed or in an object store. "+
@@ -143,6 +144,7 @@ func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (er
 		return err
 	}
 	defer u.cluster.Close()
+	u.request.Ctl = u.target.command(u.cluster.Settings())
 
 	// A cluster that must not be changed is not asked for a snapshot.
 	if p := (ops.Undelete{}).Plan(u.facts); len(p.Refusals) > 0 {
@@ -166,13 +168,18 @@ func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout
 	defer closeLive()
 	u.request.Live = live
 
-	prepared, err := u.prepare(ctx, from)
+	prepared, err := u.prepare(ctx, u.request, from)
 	if err != nil {
 		return err
 	}
+	u.addCommands(&prepared)
+
+	var inBackups []string
 	if prepared.NeedsBackup {
-		prepared.Advice = append(prepared.Advice, u.findBackup(ctx, stderr)...)
+		inBackups = u.findBackup(ctx, prepared, stderr)
+		prepared.Advice = append(prepared.Advice, inBackups...)
 	}
+	u.change.countKeys = func(finished bool) *ops.KeyResult { return u.countMissing(ctx, &prepared, inBackups, finished) }
 
 	// The snapshot may have taken minutes.
 	facts, err := u.cluster.Observe(ctx)
@@ -182,8 +189,7 @@ func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout
 	return u.change.execute(ctx, u.cluster, prepared.Undelete, prepared.Plan(facts), stdout, stderr)
 }
 
-func (u *undeleteCommand) prepare(ctx context.Context, from *openBackup) (undelete.Prepared, error) {
-	r := u.request
+func (u *undeleteCommand) prepare(ctx context.Context, r undelete.Request, from *openBackup) (undelete.Prepared, error) {
 	if from != nil {
 		r.Backup = from.database
 		r.Origin = undelete.OriginOf(r, from.file, from.record, &u.facts.Verdict)
@@ -244,86 +250,4 @@ func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io
 		defer func() { _ = database.Close() }()
 		return use(&openBackup{database: database, file: file, record: record})
 	})
-}
-
-// maxSearchedBackups is how many backups are searched for the keys. Each is read as a whole.
-const maxSearchedBackups = 10
-
-// findBackup returns advice that names the newest of the configured backups that has the keys.
-func (u *undeleteCommand) findBackup(ctx context.Context, stderr io.Writer) (advice []string) {
-	howToLook := "To see what a backup would bring back: " + u.commandFrom("BACKUP", u.request.Revision, "--dry-run")
-	names, err := u.backups(ctx)
-	if err != nil {
-		return []string{"No backup was searched: " + textfile.Visible(err.Error()) + ".", howToLook}
-	}
-
-	searched := names[:min(len(names), maxSearchedBackups)]
-	inHistory := false
-	for _, name := range searched {
-		fmt.Fprintln(stderr, "etcd-monitor: looking for the keys in "+ops.ShowKey(name))
-		var p undelete.Prepared
-		var taken string
-		err := u.withBackup(ctx, name, stderr, func(b *openBackup) (err error) {
-			taken = b.record.TakenAt.UTC().Format(time.RFC3339)
-			p, err = u.prepare(ctx, b)
-			return err
-		})
-
-		switch {
-		case ctx.Err() != nil:
-			return advice
-		case err != nil:
-			advice = append(advice, "A backup could not be searched: "+textfile.Visible(err.Error())+".")
-		case p.Count() > 0 && len(p.Refusals) == 0:
-			return append(advice, fmt.Sprintf("The newest backup that has missing keys (%d) was taken at %s: %s", p.Count(), taken, u.commandFrom(name, u.request.Revision)))
-		case p.Count() > 0:
-			advice = append(advice, fmt.Sprintf("%s has missing keys (%d), but %s.", ops.ShowKey(name), p.Count(), p.Refusals[0]))
-		case p.EarlierRevision > 0 && !inHistory:
-			inHistory = true
-			advice = append(advice, fmt.Sprintf("The backup of %s has a deletion in its own history: %s", taken, u.commandFrom(name, p.EarlierRevision)))
-		}
-	}
-
-	if len(searched) < len(names) {
-		return append(advice, fmt.Sprintf("Only the newest %d of %d backups were searched.", len(searched), len(names)), howToLook)
-	}
-	if len(advice) == 0 {
-		return []string{fmt.Sprintf("Found %s of the cluster, and no keys to bring back.", cluster.Count(len(names), "backup")), howToLook}
-	}
-	return advice
-}
-
-// backups returns the paths or addresses of the configured backups of the cluster, the newest first.
-func (u *undeleteCommand) backups(ctx context.Context) ([]string, error) {
-	settings := u.cluster.Settings()
-	if settings.Backups.Place == "" {
-		return nil, errors.New("the configuration does not say where they are (backup.directory)")
-	}
-	backend, err := objectstore.Find(settings.Backups.Place, settings.Backups.Store)
-	if err != nil {
-		return nil, err
-	}
-	state, err := new(backup.Finder).Scan(ctx, backend, backup.Owner{Name: settings.Name, ID: u.facts.MainCluster.String()})
-	if err != nil {
-		return nil, err
-	}
-
-	slices.SortStableFunc(state.All, func(a, b backup.Found) int { return backup.Compare(a.Record, b.Record) })
-	var names []string
-	for _, found := range slices.Backward(state.All) {
-		names = append(names, backend.Path(found.Name))
-	}
-	return names, nil
-}
-
-// commandFrom returns the command that brings back the same keys from a backup. revision may be 0.
-func (u *undeleteCommand) commandFrom(name string, revision int64, flags ...string) string {
-	if revision > 0 {
-		flags = append(flags, fmt.Sprintf("--rev=%d", revision))
-	}
-	if u.request.WithoutLease {
-		flags = append(flags, "--without-lease")
-	}
-	words := []string{u.target.command(u.cluster.Settings()), "undelete", "--from=" + config.ShellQuote(name)}
-	return textfile.Visible(strings.Join(slices.Concat(words, flags, []string{u.chooser.Arguments()}), " "))
 }

@@ -84,7 +84,7 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 	shared := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	for _, c := range []struct {
 		name, script string
-		choice       int // the number of keys in the choice to take; 0 if there must be no doubt
+		choice       int // the number of keys in the choice to take; 0 if none is needed or offered
 		want, says   string
 		code         int
 	}{
@@ -93,6 +93,7 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 		{name: "a loop over prefixes", script: "a1 a2 b1 b2 b3 -a -b", choice: 5, want: "a1 a2 b1 b2 b3"},
 		{name: "a loop among writes", script: "a b -a x -b", choice: 2, want: "a b x"},
 		{name: "a lease expires later", script: "a ~x ~y -a expire", choice: 1, want: "a"},
+		{name: "only an expiry is left", script: "a -a ~x compact expire", says: "--from=BACKUP", code: cli.ExitFailed},
 		{name: "a lease expired earlier", script: "a ~x ~y expire -a", want: "a"},
 		{name: "keys come and go later", script: "a x1 x2 -a -x x1 x2", choice: 1, want: "a x1 x2"},
 		{name: "undone already", script: "x a1 a2 -x -a !", want: "a1 a2", says: "already undone"},

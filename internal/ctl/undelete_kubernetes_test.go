@@ -87,7 +87,6 @@ func TestUndeleteWithoutOwnerReferences(t *testing.T) {
 	}
 }
 
-// TestUndeleteObjectsDoesNotGuess only plans, since a run waits before it creates a namespace.
 func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -96,10 +95,11 @@ func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
 		{script: "ns a dying -a -ns ns b -b", says: "1 key of 1 earlier deletion"},
 		{script: "ns a b backup -a -b b compact", says: "may have left them out on purpose"},
 		{script: "ns a b backup -a compact dying -b -ns", says: "does not show when"},
+		{script: "ns a backup b -a -b compact", says: "still lacks 1 deleted key"},
 		{script: "ns a b dying -a compact -b -ns", says: "the state before it is compacted"},
 	} {
 		namespace := fmt.Sprint("shop", i)
-		args := []string{"undelete", "--namespace=" + namespace, "--yes", "--dry-run"}
+		args := []string{"undelete", "--namespace=" + namespace, "--yes"}
 		for word := range strings.FieldsSeq(c.script) {
 			name, deletes := strings.CutPrefix(word, "-")
 			key := "/registry/configmaps/" + namespace + "/" + name

@@ -54,7 +54,7 @@ type keyValue struct {
 func requestSize(keySize, valueSize int) int { return 3*keySize + valueSize + 64 }
 
 // createKeys does one round of a step.
-func createKeys(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
+func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	if s.creation.pause > 0 {
 		background.Sleep(ctx, min(s.creation.pause, roundTime))
 		s.creation.pause -= roundTime
@@ -64,7 +64,7 @@ func createKeys(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
 	// Earlier results, which other goroutines may be reading, point to the old counts.
 	counts := *s.Keys
 	s.Keys = &counts
-	w := keyWriter{client: c, creation: &s.creation, counts: &counts}
+	w := keyWriter{client: c, creation: &s.creation, counts: &counts, compare: f.quoted("endpoint hashkv --cluster")}
 
 	end, floor := time.Now().Add(roundTime), w.space-roundSpace
 	for len(w.waiting) > 0 && w.space > floor && time.Now().Before(end) {
@@ -87,8 +87,9 @@ func createKeys(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
 type keyWriter struct {
 	*creation
 
-	client clusterClient
-	counts *KeyCounts
+	client  clusterClient
+	counts  *KeyCounts
+	compare string // the command that compares the members
 }
 
 // nextBatch takes the keys of the next transaction from those that wait, and reads their values.
@@ -188,8 +189,9 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 		case len(stored) == 0 && found[i].GetHeader().GetRevision() > revision, len(stored) > 0 && stored[0].ModRevision > revision:
 			continue // Another client has changed it since.
 		case len(stored) == 0, stored[0].ModRevision != revision, !bytes.Equal(stored[0].Value, kv.value), stored[0].Lease != kv.lease:
-			return fmt.Errorf("%s was written at revision %d, but etcd does not return it as it was written: compare the members with `etcd-monitor diagnose --hash`",
-				ShowKey(string(kv.key)), revision)
+			return fmt.Errorf("%s was written at revision %d, but etcd does not return it as it was written: "+
+				"compare the members with %s",
+				ShowKey(string(kv.key)), revision, w.compare)
 		}
 		w.counts.Verified++
 	}

@@ -19,11 +19,8 @@ func (e haltedError) Error() string { return e.error.Error() + ". " + e.where }
 
 func (e haltedError) Unwrap() error { return e.error }
 
-// halted adds to err where a change of the membership or the creation of keys has stopped.
+// halted adds to err where a change of the membership has stopped.
 func (r *runner) halted(ctx context.Context, p Plan, err error) error {
-	if p.Keys != nil && len(r.result.Steps) > 0 {
-		return haltedError{err, "The same command creates the keys that are still missing, as long as their values are not compacted"}
-	}
 	if !p.Membership() || len(r.result.Steps) == 0 {
 		return err // nothing was changed
 	}

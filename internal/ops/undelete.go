@@ -20,6 +20,12 @@ const OwnPrefix = "/etcd-monitor/"
 
 const undeleteName = "undelete"
 
+// IsLockKey reports whether a key is the lock of operations.
+func IsLockKey(key []byte) bool { return string(key) == lockKey }
+
+// IsUndeleteLock reports whether a value of the lock is that of [Undelete].
+func IsUndeleteLock(value []byte) bool { return holderOf(string(value)).Operation == undeleteName }
+
 // Undelete creates keys that were deleted. It never changes a key that exists. Package undelete
 // chooses the keys.
 type Undelete struct {
@@ -58,6 +64,16 @@ type KeyPlan struct {
 	Groups []KeyGroup `json:"groups"`
 	// Lists have the keys that are created, and those that are left out or need attention.
 	Lists []KeyList `json:"lists"`
+	// Command undoes the same deletions, whatever is deleted in the meantime. It is empty if no key is created.
+	Command string `json:"command,omitempty"`
+	// Choices is empty if it is clear which deletion is meant.
+	Choices []KeyChoice `json:"choices,omitempty"`
+}
+
+// KeyChoice is a deletion, or a series of them, with the command that undoes it.
+type KeyChoice struct {
+	Text    string `json:"text"`
+	Command string `json:"command"`
 }
 
 // KeyGroup describes keys that were deleted together.
@@ -67,6 +83,8 @@ type KeyGroup struct {
 	Missing  int    `json:"missing_keys"` // those that do not exist now
 	First    string `json:"first_key"`
 	Chosen   bool   `json:"chosen"`
+	// UndatedUntil is not 0 if the keys were deleted at unknown revisions, from Revision to this one.
+	UndatedUntil int64 `json:"undated_until,omitempty"`
 }
 
 // KeyList is a list of keys in a plan.
@@ -166,7 +184,7 @@ func spaceOf(keys []NewKey) (space int64) {
 // checkRoom returns an error if a member cannot store that many more bytes within its quota.
 func (f *Facts) checkRoom(space int64) error {
 	remedy := "Making room compacts the history, so first save it with " + f.quoted("snapshot save FILE") +
-		", then run " + f.quoted("repair nospace") + " or raise the quota, and then undelete with --from=FILE and --rev"
+		", then run " + f.quoted("repair nospace") + " or raise the quota, and then undelete with --from=FILE"
 	if f.NoSpace() {
 		return errors.New("the alarm NOSPACE is raised, so etcd accepts no writes. " + remedy)
 	}

@@ -26,9 +26,13 @@ type Request struct {
 	Backup *Database
 	// Origin is that of the backup.
 	Origin Origin
-	// Revision is the one whose state is wanted; 0 for that before the latest deletion. It is
+	// Revision is the one whose state is wanted; 0 for that before each deletion. It is
 	// not before the compaction of the [Request.Source].
 	Revision int64
+	// Deletion names the deletions to undo; zero for those after Revision, or else for the latest one.
+	Deletion Span
+	// Ctl is the start of a command line of ctl for the cluster.
+	Ctl string
 	// Force overrides the refusals that offer it.
 	Force bool
 	// WithoutLease brings back keys whose lease is gone, without a lease.
@@ -43,22 +47,36 @@ func (r Request) Source() *Database {
 	return r.Live
 }
 
+// Scope says which deletions are undone, and how certain that is.
+type Scope struct {
+	// Span selects the same deletions again, whatever is deleted in the meantime. It is zero if there are none.
+	Span Span
+	// Doubt says why other deletions may be meant, which Options then has; empty if it is clear.
+	Doubt   string
+	Options []Option
+	// Uncounted says why the deletions may have more keys than are known; empty if they have not.
+	Uncounted string
+	// NeedsBackup is true if a compaction has removed what was asked for, or may have.
+	NeedsBackup bool
+	// Search has the deletions to look for in backups; zero for those of Span.
+	Search Span
+}
+
 // Choice is what a [Chooser] wants to bring back. [Prepare] leaves out the keys that exist, and those whose
 // lease is gone. Keys in its texts and lists must be those of [ops.ShowKey].
 type Choice struct {
+	Scope
+
 	// Stages are written in this order, and so are their entries. Each key appears once.
 	Stages []Stage
-	// Groups are the deletions to show, the latest first.
-	Groups []ops.KeyGroup
+	// LeftOut has the keys for which Advice or Refusals say why they do not come back, as they are in etcd.
+	LeftOut []string
 	// Lists are shown apart in the plan, unless they are empty.
 	Lists []ops.KeyList
 	// Advice has whole sentences. Refusals begin in lower case, and have no period.
 	Advice, Refusals []string
-	// NeedsBackup is true if a compaction has removed what was asked for, or may have.
-	NeedsBackup bool
-	// EarlierRevision is one at which the backup has keys that were deleted before it was taken, and
-	// that the cluster lacks; 0 if there is none.
-	EarlierRevision int64
+
+	deletions []deletion
 }
 
 // Stage is a step of the plan. No transaction has entries of two stages.
@@ -72,14 +90,32 @@ type Stage struct {
 type Entry struct {
 	Key     string
 	Version Version
+
+	unsaved  bool // The backup lacks the key, so the value is from the history of the cluster.
+	outdated bool // The value is from the backup, and the key had another one when it was deleted.
+}
+
+// entry returns the entry of a key whose last known version is deleted. The value is that of the backup if it
+// has the key. The lease is always the last one, because that of the backup may have been replaced.
+func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry {
+	if !inBackup {
+		return Entry{Key: key, Version: deleted, unsaved: r.Backup != nil}
+	}
+	saved.Lease = deleted.Lease
+	return Entry{Key: key, Version: saved, outdated: !saved.Resembles(deleted.StoredValue)}
 }
 
 // Prepared is an operation with what is known about other ways to the keys.
 type Prepared struct {
 	ops.Undelete
+	Scope
 
-	NeedsBackup     bool  // see [Choice]
-	EarlierRevision int64 // see [Choice]
+	// Existing has the keys of the chosen deletions that exist again, with their leases and without values.
+	Existing []ops.NewKey
+	// Unavailable has their keys that are missing, and whose values the source does not have.
+	Unavailable []string
+
+	reachable map[string]bool // the missing keys whose values the source has
 }
 
 // Count returns the number of keys that the operation creates.
@@ -105,9 +141,9 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 		return Prepared{}, err
 	}
 
-	p := Prepared{NeedsBackup: choice.NeedsBackup, EarlierRevision: choice.EarlierRevision}
-	p.WithoutLease, p.Refusals, p.Advice = r.WithoutLease, choice.Refusals, choice.Advice
-	p.Keys = ops.KeyPlan{Source: r.describe(), Groups: append([]ops.KeyGroup{}, choice.Groups...)}
+	p := Prepared{Scope: choice.Scope}
+	p.WithoutLease, p.Refusals, p.Advice = r.WithoutLease, choice.Refusals, append(choice.Advice, choice.blindSpots(r)...)
+	p.Keys = ops.KeyPlan{Source: r.describe(), Groups: choice.groups()}
 	if r.Backup != nil {
 		r.Origin.report(&p.Undelete, r.Force)
 	}
@@ -116,7 +152,8 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 	if err != nil {
 		return Prepared{}, err
 	}
-	p.Keys.Lists = slices.DeleteFunc(append(lists, choice.Lists...), func(l ops.KeyList) bool { return len(l.Keys) == 0 })
+	lists = slices.Concat(lists, choice.Lists, p.account(r, &choice))
+	p.Keys.Lists = slices.DeleteFunc(lists, func(l ops.KeyList) bool { return len(l.Keys) == 0 })
 	return p, nil
 }
 
@@ -128,7 +165,7 @@ func choose(ctx context.Context, chooser Chooser, r Request) (Choice, error) {
 		return Choice{Refusals: []string{fmt.Sprintf("--rev=%d is in the future: the cluster is at revision %d", r.Revision, r.Live.Revision)}}, nil
 	case r.Revision > 0 && r.Revision < source.Compacted:
 		why := fmt.Sprintf("--rev=%d is compacted: the history in %s begins at revision %d", r.Revision, source.name, source.Compacted)
-		return Choice{Refusals: []string{why}, NeedsBackup: r.Backup == nil}, nil
+		return Choice{Refusals: []string{why}, Scope: Scope{NeedsBackup: r.Backup == nil}}, nil
 	}
 	return chooser.Choose(ctx, r)
 }
@@ -152,13 +189,13 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 		return nil, fmt.Errorf("%s: %w", r.Live.name, err)
 	}
 
-	var created, existing, leaseGone []string
+	var created, existing, leaseGone, unsaved, outdated []string
 	for _, stage := range stages {
 		var keys []ops.NewKey
 		for _, e := range stage.Entries {
 			key, name := ops.NewKey{Key: e.Key, Lease: e.Version.Lease, Size: e.Version.Size(), Value: e.Version.Value}, ops.ShowKey(e.Key)
-			if live.Find(e.Key).Exists() {
-				existing = append(existing, name)
+			if now, exists := live.Find(e.Key).Latest(); exists {
+				existing, p.Existing = append(existing, name), append(p.Existing, ops.NewKey{Key: e.Key, Lease: now.Lease})
 				continue
 			}
 			if key.Lease != 0 && !leases[key.Lease] {
@@ -167,7 +204,14 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 					continue
 				}
 			}
+
 			keys, created = append(keys, key), append(created, name)
+			switch {
+			case e.unsaved:
+				unsaved = append(unsaved, name)
+			case e.outdated:
+				outdated = append(outdated, name)
+			}
 		}
 		p.Stages = append(p.Stages, ops.KeyStage{Name: stage.Name, Keys: keys, Pause: stage.Pause})
 	}
@@ -177,8 +221,15 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 		leaseless.Name, leaseless.Title = "lease_gone", "Left out, because their lease is gone"
 		p.Advice = append(p.Advice, fmt.Sprintf("With --without-lease, %s whose lease is gone would come back too, and never expire.", cluster.Count(len(leaseGone), "key")))
 	}
+	if len(outdated) > 0 && p.Span.First > r.Live.Compacted {
+		p.Advice = append(p.Advice, fmt.Sprintf("The history of the cluster has another value than the backup for %s. "+
+			"To get that one instead, leave out --from.", cluster.Count(len(outdated), "key")))
+	}
+
 	return []ops.KeyList{
 		{Name: "create", Title: "To be created", Keys: created},
+		{Name: "from_history", Title: "With values from the history of the cluster, because the backup lacks them", Keys: unsaved},
+		{Name: "outdated", Title: "With values from the backup that are not their last ones", Keys: outdated},
 		{Name: "exists", Title: "Left as they are, because they exist again", Keys: existing},
 		leaseless,
 	}, nil

@@ -2,6 +2,8 @@
 // cluster or from a backup. Package ops creates them.
 //
 // A [Chooser] scans the databases and returns a [Choice], of which [Prepare] makes the operation.
+// Every chooser lists the deletions that the backup and the cluster show together. Which of them is meant
+// (deletions.go, doubt.go) and whether each of its keys is accounted for (account.go) is the same for all.
 // The names of the selected keys are kept in memory. Values stay in the files until they are written.
 //
 // The history is read from a snapshot, because a member locks out writes while it replays
@@ -14,6 +16,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 	"strings"
@@ -79,11 +82,26 @@ type Key struct {
 // At returns the version of the key at a revision, and whether the key existed then. For a revision
 // before [Database.Compacted], the result may be wrong.
 func (k Key) At(revision int64) (v Version, exists bool) {
-	after := sort.Search(len(k.Versions), func(i int) bool { return k.Versions[i].Revision > revision })
+	after := len(k.Versions) - len(k.after(revision))
 	if after == 0 {
 		return Version{}, false
 	}
 	return k.Versions[after-1], !k.Versions[after-1].Deleted
+}
+
+// after returns the versions that are later than a revision.
+func (k Key) after(revision int64) []Version {
+	return k.Versions[sort.Search(len(k.Versions), func(i int) bool { return k.Versions[i].Revision > revision }):]
+}
+
+// CreationAfter returns the first revision after this one that created the key, or 0.
+func (k Key) CreationAfter(revision int64) int64 {
+	for _, v := range k.after(revision) {
+		if v.Created > revision {
+			return v.Created
+		}
+	}
+	return 0
 }
 
 // Latest returns the last version, and whether the key exists.
@@ -102,9 +120,11 @@ func (k Key) Exists() bool {
 }
 
 // LastDeletion returns the revision of the last tombstone, or 0.
-func (k Key) LastDeletion() int64 {
+func (k Key) LastDeletion() int64 { return k.lastDeletionIn(Span{Last: math.MaxInt64}) }
+
+func (k Key) lastDeletionIn(s Span) int64 {
 	for _, v := range slices.Backward(k.Versions) {
-		if v.Deleted {
+		if v.Deleted && s.contains(v.Revision) {
 			return v.Revision
 		}
 	}
@@ -127,10 +147,14 @@ func (keys Keys) Find(name string) Key {
 // its argument. Our own keys are never returned: each run deletes the lock, which would
 // then be the latest deletion.
 func (d *Database) Scan(ctx context.Context, selects func(key []byte) bool) (Keys, error) {
+	return d.scan(ctx, func(key []byte) bool { return !bytes.HasPrefix(key, []byte(ops.OwnPrefix)) && selects(key) })
+}
+
+func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Keys, error) {
 	var keys Keys
 	index := map[string]int{}
 	err := d.reader.Revisions(func(r census.Revision) error {
-		if bytes.HasPrefix(r.Key, []byte(ops.OwnPrefix)) || !selects(r.Key) {
+		if !selects(r.Key) {
 			return ctx.Err()
 		}
 

@@ -22,7 +22,7 @@ const stagePause = 5 * time.Second
 // defaultPrefix is that of kube-apiserver's --etcd-prefix.
 const defaultPrefix = "/registry/"
 
-// ByObject chooses objects of Kubernetes. A group is the cascade of one deletion.
+// ByObject chooses objects of Kubernetes. A deletion is a whole cascade.
 type ByObject struct {
 	cascade.Selector
 
@@ -52,26 +52,31 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 		return Choice{Refusals: []string{textfile.Visible(refusal)}}, nil
 	}
 
-	request := cascade.Request{Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force}
-	var live, source Keys
+	request := cascade.Request{
+		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
+	}
+	var live Keys
+	o := objects{request: r}
 	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
 		return Choice{}, err
 	}
-	source = live
+	if o.now, err = presentOf(ctx, r, live); err != nil {
+		return Choice{}, err
+	}
 	if r.Backup != nil {
-		if request.Backup, source, err = historyOf(ctx, r.Backup, plane); err != nil {
+		if request.Backup, o.saved, err = historyOf(ctx, r.Backup, plane); err != nil {
 			return Choice{}, err
 		}
 	}
 
-	found, err := cascade.Choose(request)
-	switch {
-	case err != nil:
+	if o.found, err = cascade.Find(request); err != nil {
 		return Choice{Refusals: []string{textfile.Visible(err.Error())}}, nil
-	case len(found.Groups) == 0 || found.Compacted:
-		return b.notFound(r, found), nil
 	}
-	return b.choice(r, found, source, live), nil
+	if why := b.notFound(r, o.found); why != "" {
+		scope := Scope{NeedsBackup: r.Backup == nil && r.Live.Compacted > 0}
+		return Choice{Scope: scope, Refusals: []string{textfile.Visible(why)}}, nil
+	}
+	return o.choice(), nil
 }
 
 // plane returns the control plane to choose from, or why there is none.
@@ -96,77 +101,104 @@ func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.Cont
 	return planes[0], ""
 }
 
-// notFound explains why there is no state to take the objects from.
-func (b ByObject) notFound(r Request, found cascade.Choice) Choice {
-	source := r.Source()
-	why := fmt.Sprintf("the history has no deletion of an object with %s", b.Arguments())
-	switch {
-	case found.Compacted && len(found.Groups) > 0:
-		why = fmt.Sprintf("the deletion of %s began at revision %d or earlier, and the state before it is compacted in %s",
-			found.Groups[0].Cause, found.Groups[0].Before+1, source.name)
-	case r.Revision > 0:
-		why = fmt.Sprintf("at revision %d, %s has no object with %s", min(r.Revision, source.Revision), source.name, b.Arguments())
-	case r.Backup != nil:
-		why = fmt.Sprintf("%s has no object with %s", source.name, b.Arguments())
-	case source.Compacted > 0:
-		why += fmt.Sprintf(" after revision %d, and what came before is compacted", source.Compacted)
+// notFound explains why there is no state to take the objects from, or returns "".
+func (b ByObject) notFound(r Request, found *cascade.Found) string {
+	source, group := r.Source(), found.State
+	if r.Revision == 0 && len(found.Groups) > 0 {
+		group = &found.Groups[0]
 	}
-	return Choice{Refusals: []string{textfile.Visible(why)}, NeedsBackup: r.Backup == nil && r.Revision == 0 && source.Compacted > 0}
+
+	switch {
+	case group != nil && group.Compacted:
+		return fmt.Sprintf("the deletion of %s began at revision %d or earlier, and the state before it is compacted in %s",
+			group.Cause, group.Before+1, source.name)
+	case group != nil:
+		return ""
+	case r.Revision > 0:
+		return fmt.Sprintf("at revision %d, %s has no object with %s", min(r.Revision, source.Revision), source.name, b.Arguments())
+	case r.Backup != nil:
+		return fmt.Sprintf("%s has no object with %s", source.name, b.Arguments())
+	case source.Compacted > 0:
+		return fmt.Sprintf("the history has no deletion of an object with %s after revision %d, and what came before is compacted",
+			b.Arguments(), source.Compacted)
+	}
+	return "the history has no deletion of an object with " + b.Arguments()
 }
 
-func (b ByObject) choice(r Request, found cascade.Choice, source, live Keys) Choice {
-	var c Choice
+// objects joins the cascades with the values of their objects.
+type objects struct {
+	request Request
+	found   *cascade.Found
+	now     present
+	saved   Keys
+}
+
+// version returns the version of a key that was written at a revision, and whether it is from the backup.
+func (o objects) version(key string, revision int64) (v Version, inBackup bool) {
+	if backup := o.request.Backup; backup != nil && revision <= backup.Revision {
+		return o.saved.Find(key).At(revision)
+	}
+	v, _ = o.now.keys.Find(key).At(revision)
+	return v, false
+}
+
+// deletions returns a deletion for each cascade.
+func (o objects) deletions() (deletions []deletion) {
+	now := o.now
+	if o.request.Origin.Foreign != "" {
+		now.runs = nil // Their revisions cannot be compared with those of the cascades.
+	}
+
+	for _, g := range o.found.Groups {
+		d := deletion{
+			Span: Span{First: g.Before + 1, Last: max(g.Before+1, g.UndatedUntil)}, firstKey: g.CauseKey,
+			undated: g.UndatedUntil > 0, compacted: g.Compacted, oneObject: !g.Container && g.UndatedUntil == 0,
+		}
+		for _, object := range g.Objects {
+			v, _ := o.version(object.Key, object.Revision)
+			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
+			now.add(&d, key, now.canCreate(v) && !o.found.Replaced(object))
+		}
+
+		if g.Pruned {
+			d.routine = "may be the work of the object's controller"
+		}
+		if d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
+			d.suspect = leftovers
+		}
+		deletions = append(deletions, d)
+	}
+	markSeries(deletions, o.found.Creations)
+	return deletions
+}
+
+func (o objects) choice() Choice {
+	var first int64
+	if o.found.State != nil {
+		first = o.found.State.Before + 1
+	}
+	c := pick(o.request, o.deletions(), first)
+	chosen := o.found.Choose(c.Span.First, c.Span.Last)
+
 	entries := func(objects []cascade.Object) (list []Entry) {
-		for _, o := range objects {
-			v, _ := source.Find(o.Key).At(o.Revision)
-			list = append(list, Entry{Key: o.Key, Version: v})
+		for _, object := range objects {
+			deleted, _ := o.version(object.Key, chosen.Deleted[object.Key])
+			v, inBackup := o.version(object.Key, object.Revision)
+			list = append(list, o.request.entry(object.Key, deleted, v, inBackup))
 		}
 		return list
 	}
-	for _, stage := range found.Stages {
+	for _, stage := range chosen.Stages {
 		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: entries(stage), Pause: stagePause})
 	}
-	c.Stages = append(c.Stages, Stage{Entries: entries(found.Existing)}) // Prepare lists them, and writes none.
+	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists them, and writes none.
 
-	c.Lists = []ops.KeyList{
-		sensitiveList(found.Sensitive),
-		{Name: "deleted_earlier", Title: "Left out, because they were deleted earlier", Keys: shown(found.Earlier)},
-		{Name: "left_out", Title: "Left out, for the reasons below", Keys: shown(found.LeftOut)},
+	for _, object := range chosen.LeftOut {
+		c.LeftOut = append(c.LeftOut, object.Key)
 	}
-	c.addCascades(r, found, live)
-	c.addTexts(found.Advice, found.Refusals)
+	c.Lists = []ops.KeyList{sensitiveList(chosen.Sensitive)}
+	c.addTexts(chosen.Advice, chosen.Refusals)
 	return c
-}
-
-// addCascades shows the groups, and says how to get more than the chosen one.
-func (c *Choice) addCascades(r Request, found cascade.Choice, live Keys) {
-	for i, g := range found.Groups {
-		if g.Cause == (kubernetes.Name{}) {
-			continue // It is the end of the source, and no deletion.
-		}
-
-		keys := g.Keys
-		if i == 0 {
-			keys = nil
-			for _, o := range slices.Concat(slices.Concat(found.Stages...), found.Existing, found.LeftOut) {
-				keys = append(keys, o.Key)
-			}
-		}
-		group := ops.KeyGroup{Revision: g.Before + 1, Keys: len(keys), First: ops.ShowKey(g.CauseKey), Chosen: i == 0}
-		for _, key := range keys {
-			if !live.Find(key).Exists() {
-				group.Missing++
-			}
-		}
-		c.Groups = append(c.Groups, group)
-	}
-	slices.SortFunc(c.Groups, func(a, b ops.KeyGroup) int { return cmp.Compare(b.Revision, a.Revision) })
-
-	i := slices.IndexFunc(c.Groups, func(g ops.KeyGroup) bool { return !g.Chosen && g.Missing > 0 && g.Revision > r.Source().Compacted })
-	if i >= 0 && r.Revision == 0 {
-		c.Advice = append(c.Advice, fmt.Sprintf("The objects of other deletions stay deleted. To bring back all that existed before revision %d, use --rev=%d.",
-			c.Groups[i].Revision, c.Groups[i].Revision-1))
-	}
 }
 
 // addTexts adds what package cascade says, which has names from the database.

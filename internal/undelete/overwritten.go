@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/ops"
 )
 
@@ -20,6 +21,7 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 	var count int
 	var example string
 	var changed int64
+	var old Version
 	for _, k := range live {
 		now, exists := k.Latest()
 		before, existed := earlierVersion(r, k, saved)
@@ -29,19 +31,34 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 
 		count++
 		if now.Revision > changed {
-			example, changed = k.Name, now.Revision
+			example, changed, old = k.Name, now.Revision, before
 		}
 	}
 	if count == 0 {
 		return
 	}
 
-	where := "The old value is in the backup, and compacted in the cluster"
-	if changed > r.Live.Compacted {
-		where = fmt.Sprintf("Until the next compaction, the command get with --rev=%d prints the value that it replaced", changed-1)
+	c.Advice = append(c.Advice, fmt.Sprintf("Another value was written to %s, last to %s at revision %d, "+
+		"and undelete changes no key that exists. The manual of undelete shows how to put it back.",
+		cluster.Count(count, "key"), ops.ShowKey(example), changed),
+		whereIs(r, live.Find(example), old))
+}
+
+// whereIs says where an earlier value of a key can be read.
+func whereIs(r Request, k Key, old Version) string {
+	end := r.Live.Revision // the last revision at which the key had the version
+	for _, v := range slices.Backward(k.Versions) {
+		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {
+			return fmt.Sprintf("Until the next compaction, this prints the old value: %s get --rev=%d -- %s",
+				r.Ctl, end, config.ShellQuote(k.Name))
+		}
+		end = v.Revision - 1
 	}
-	c.Advice = append(c.Advice, fmt.Sprintf("Another value was written to %s, last to %s at revision %d, and undelete changes no key that exists. %s. "+
-		"The manual of undelete shows how to put it back.", cluster.Count(count, "key"), ops.ShowKey(example), changed, where))
+
+	if r.Backup != nil {
+		return "The old value is in the backup, and not in the history of the cluster."
+	}
+	return "The old value is compacted."
 }
 
 // earlierVersion returns the version of a key in the backup, at the requested revision, or else before its last write.

@@ -27,7 +27,7 @@ func filter(objects []Object, keep func(Object) bool) []Object {
 	return slices.DeleteFunc(slices.Clone(objects), func(o Object) bool { return !keep(o) })
 }
 
-func (p *planner) advice(objects []Object, replaced int, group Group) []string {
+func (p *planner) advice(objects []Object, before int64) []string {
 	advice := []string{DirectWrite}
 	about := func(text string, keep func(Object) bool) {
 		if found := filter(objects, keep); len(found) > 0 {
@@ -35,13 +35,6 @@ func (p *planner) advice(objects []Object, replaced int, group Group) []string {
 		}
 	}
 
-	if p.Backup != nil && group.Cause == (kubernetes.Name{}) {
-		advice = append(advice, "The backup ends before the deletion, so changes since the backup are lost. What was deleted on purpose since then "+
-			"comes back too, unless the cluster's history still shows that")
-	}
-	if replaced > 0 {
-		advice = append(advice, fmt.Sprintf("Pods that have a controller are left out (%d): their containers and addresses are gone, and it creates new ones", replaced))
-	}
 	advice = append(advice, allocationAdvice(objects)...)
 	for _, o := range objects {
 		if risk := p.risk(o); risk != "" {
@@ -49,8 +42,9 @@ func (p *planner) advice(objects []Object, replaced int, group Group) []string {
 		}
 	}
 
-	about("a volume with the reclaim policy Delete was deleted with its data, and one that was retained may be bound to another claim",
-		func(o Object) bool { return o.Resource == claims })
+	about("etcd does not show whether the data still exist. The reclaim policy Delete removes the disk, "+
+		"and a volume that was retained may be bound to another claim",
+		func(o Object) bool { return o.Resource == claims || o.Resource == volumes })
 	about("a Pod comes back with its old status and address, which another Pod may have by now",
 		func(o Object) bool { return o.Resource == pods })
 	about("the deletionTimestamp and the owners of encrypted objects cannot be read. If one had a finalizer, or its owner is missing, it may be deleted again",
@@ -62,17 +56,7 @@ func (p *planner) advice(objects []Object, replaced int, group Group) []string {
 	about("the garbage collector begins to watch a new CRD within 30 s, and may delete these if it sees their dependents first. "+
 		"To prevent that, restart kube-controller-manager before you go on, which empties its cache of deleted owners", p.racesWithDiscovery())
 
-	// Kubernetes deletes these together with their object, although it does not own them.
-	lacks := func(r kubernetes.Resource) bool {
-		return !slices.ContainsFunc(objects, func(o Object) bool { return o.Resource == r || o.Resource == namespaces })
-	}
-	withoutEndpoints, withoutSecrets := lacks(endpoints), lacks(kubernetes.Secrets)
-	about("a Service without a selector also needs its Endpoints. Repeat this command with --resource=endpoints",
-		func(o Object) bool { return o.Resource == services && withoutEndpoints })
-	about("the Secrets with long-lived tokens were deleted with the ServiceAccount. If it had any, repeat this command with --resource=secrets and their names",
-		func(o Object) bool { return o.Resource == accounts && withoutSecrets })
-
-	if found := p.encryptedNeighbours(objects, group); len(found) > 0 {
+	if found := p.encryptedNeighbours(objects, before); len(found) > 0 {
 		advice = append(advice, fmt.Sprintf("Also missing, but left out because the owners of encrypted objects are unknown: %s. Select each by name, as in %s",
 			list(found), flagsFor(found[0].Name)))
 	}
@@ -104,7 +88,7 @@ func allocationAdvice(objects []Object) []string {
 
 // encryptedNeighbours returns the encrypted objects that may have been dependents: they existed
 // before the deletion, in a namespace of the group, and are missing now.
-func (p *planner) encryptedNeighbours(objects []Object, group Group) []Object {
+func (p *planner) encryptedNeighbours(objects []Object, before int64) []Object {
 	inGroup, inNamespace := keysOf(p.members), map[string]bool{}
 	for _, o := range objects {
 		if o.Resource != kubernetes.Secrets && o.Resource != configMaps && o.Resource != namespaces {
@@ -113,7 +97,7 @@ func (p *planner) encryptedNeighbours(objects []Object, group Group) []Object {
 	}
 
 	var found []Object
-	for _, o := range cmp.Or(p.Backup, p.Cluster).stateAt(p.Plane, group.Before).byName {
+	for _, o := range cmp.Or(p.Backup, p.Cluster).stateAt(p.Plane, before).byName {
 		_, exists := p.live.byName[o.Name]
 		if o.EncryptionKey != "" && inNamespace[o.Namespace] && !exists && !inGroup[o.Key] {
 			found = append(found, o)

@@ -13,13 +13,14 @@ import (
 )
 
 var directories = strings.NewReplacer("ns/", "namespaces/", "crd/", "apiextensions.k8s.io/customresourcedefinitions/", "widgets/", "example.com/widgets/",
-	"deploy/", "deployments/", "rs/", "replicasets/", "cm/", "configmaps/", "svc/", "services/specs/", "sa/", "serviceaccounts/")
+	"deploy/", "deployments/", "rs/", "replicasets/", "cm/", "configmaps/", "svc/", "services/specs/", "sa/", "serviceaccounts/",
+	"pvc/", "persistentvolumeclaims/", "pv/", "persistentvolumes/")
 
 // replay returns the history of a script, and the backup that it takes. Each word is a revision, the
 // first being 1, except for "backup" and "compact".
 //
 //	KEY[,OPTION...] writes an object, whose UID is its name; -KEY deletes it
-//	options: dying, uid=UID, owner=UID, key=ENCRYPTION-KEY, ip=ADDRESS, leased
+//	options: dying, uid=UID, owner=UID, key=ENCRYPTION-KEY, ip=ADDRESS, bound=NAME, leased
 func replay(script string) (cluster, backup *History) {
 	h := &History{Keys: map[string][]Version{}}
 	for word := range strings.FieldsSeq(script) {
@@ -68,6 +69,8 @@ func parseWord(word string) (key string, v Version) {
 			v.Owners = append(v.Owners, kubernetes.Owner{Kind: "Secret", Name: value, UID: value, Controller: true})
 		case "key":
 			v.EncryptionKey, v.Metadata = value, kubernetes.Metadata{}
+		case "bound":
+			v.Binding = kubernetes.Binding{Namespace: "s", Name: value, UID: value}
 		case "ip":
 			v.Allocations = []string{"address " + value}
 		}
@@ -80,6 +83,8 @@ const (
 	shop        = "ns/s deploy/s/d rs/s/r,owner=d pods/s/p,owner=r secrets/s/pw,key=k1 sa/s/default secrets/o/other,key=k1 "
 	shopDeleted = "ns/s,dying -pods/s/p rs/s/r,owner=d events/s/e,leased -rs/s/r -secrets/s/pw -events/s/e -sa/s/default -deploy/s/d ns/s,dying -ns/s "
 	wholeShop   = "default@6 d@2 r@3 | pw@5 | s@1"
+
+	volumeDeleted = "ns/s pvc/s/c pv/v,bound=c pvc/s/c,dying -pvc/s/c pv/v,bound=c -pv/v "
 
 	// Revisions 1 to 4, and 5 to 9.
 	widgets        = "ns/s crd/widgets.example.com widgets/s/w cm/s/c,owner=w "
@@ -100,7 +105,8 @@ func TestChoose(t *testing.T) {
 		{name: "terminating on purpose", script: shop + "cm/s/old cm/s/old,dying ns/s,dying -cm/s/old " + shopDeleted, flags: "s//", want: wholeShop},
 		{name: "collected on purpose", script: shop + "cm/s/a cm/s/b,owner=a -cm/s/a ns/s,dying -cm/s/b " + shopDeleted, flags: "s//", want: wholeShop},
 		{name: "interrupted", script: shop + shopDeleted + "sa/s/default deploy/s/d", flags: "s//", want: "r@3 | pw@5 | s@1"},
-		{name: "repeated", script: "ns/s cm/s/old -cm/s/old ns/s,dying -ns/s ns/s cm/s/new -cm/s/new", flags: "s//"},
+		{name: "repeated", script: "ns/s cm/s/old -cm/s/old ns/s,dying -ns/s ns/s", flags: "s//"},
+		{name: "a second mistake", script: "ns/s cm/s/a ns/s,dying -cm/s/a -ns/s cm/s/a ns/s cm/s/a -cm/s/a", flags: "s//", want: "a@8"},
 		{name: "deleted twice", script: "ns/s cm/s/a ns/s,dying -cm/s/a -ns/s ns/s cm/s/b ns/s,dying -cm/s/b -ns/s", flags: "s//", want: "b@7 | s@6"},
 		{name: "still terminating", script: shop + "ns/s,dying -rs/s/r", flags: "s//", refuses: "namespaces s is still terminating"},
 		{name: "still terminating, forced", script: shop + "ns/s,dying -rs/s/r", flags: "s// force", refuses: "snapshot save"},
@@ -114,22 +120,20 @@ func TestChoose(t *testing.T) {
 		{name: "compacted after", script: shop + shopDeleted + "compact", flags: "s//", want: "nothing found"},
 		{name: "unknown resource", script: shop + shopDeleted, flags: "s/typo/", want: "nothing found"},
 
-		{name: "backup before", script: shop + "backup " + shopDeleted + "compact", flags: "s//", want: wholeShop, says: "The backup ends before"},
+		{name: "backup before", script: shop + "backup " + shopDeleted + "compact", flags: "s//", want: wholeShop},
 		{name: "backup during", script: shop + "ns/s,dying -sa/s/default rs/s/r,owner=d backup " + shopDeleted + "compact", flags: "s//", want: wholeShop},
 		{name: "backup after", script: shop + shopDeleted + "backup compact", flags: "s//", want: wholeShop},
 		{name: "deleted on purpose since the backup", script: shop + "cm/s/old backup -cm/s/old " + shopDeleted, flags: "s//", want: wholeShop},
 		{name: "all of the backup", script: "ns/s cm/s/a cm/s/b backup -cm/s/a -cm/s/b", flags: "s/cm/ 3", want: "a@2 b@3"},
-		{name: "temporary since the backup", script: "ns/s cm/s/a backup -cm/s/a cm/s/t -cm/s/t", flags: "s/cm/", want: "a@2"},
+		{name: "newer than the backup", script: "ns/s cm/s/a backup cm/s/b ns/s,dying -cm/s/a -cm/s/b -ns/s", flags: "s//", want: "a@2 b@3 | s@1"},
+		{
+			name: "backup, and compacted in the middle", flags: "s//", want: "a@2 b@3 c@4 | s@1",
+			script: "ns/s cm/s/a cm/s/b backup cm/s/c ns/s,dying -cm/s/a compact -cm/s/b -cm/s/c -ns/s",
+		},
 		{name: "backup, repeated", script: "ns/s cm/s/old -cm/s/old cm/s/a backup -cm/s/a cm/s/a", flags: "s/cm/"},
 		{name: "backup after, with survivors", script: "ns/s cm/s/a cm/s/b -cm/s/b backup compact", flags: "s//", want: "b@3"},
 		{name: "backup after, with survivors, repeated", script: "ns/s cm/s/old cm/s/a cm/s/b -cm/s/old -cm/s/b backup compact cm/s/b", flags: "s/cm/"},
-		{name: "backup, repeated after a compaction", script: "ns/s cm/s/old cm/s/a backup -cm/s/old -cm/s/a cm/s/a compact", flags: "s//", refuses: "left them out on purpose"},
-		{name: "backup, repeated and forced", script: "ns/s cm/s/old cm/s/a backup -cm/s/old -cm/s/a cm/s/a compact", flags: "s// force", want: "old@2"},
 		{name: "backup, and nothing can come back", script: "ns/s svc/s/a,ip=1 backup -svc/s/a svc/o/b,ip=1", flags: "s//", refuses: "address 1 now belongs"},
-		{
-			name: "an earlier namespace of that name", flags: "s//", refuses: "--rev=2 for that namespace, or --rev=7",
-			script: "ns/s cm/s/old ns/s,dying -cm/s/old -ns/s ns/s,uid=new cm/s/a -cm/s/a",
-		},
 
 		{name: "CRD", script: widgets + widgetsDeleted, flags: "/crd/widgets.example.com", want: "widgets.example.com@2 w@3 | c@4", says: "operator"},
 		{name: "CRD from a backup", script: widgets + "backup " + widgetsDeleted + "compact", flags: "/crd/widgets.example.com", want: "widgets.example.com@2 w@3 | c@4"},
@@ -155,9 +159,12 @@ func TestChoose(t *testing.T) {
 		{name: "encrypted owner", script: "ns/s secrets/s/z,key=k cm/s/a,owner=z -secrets/s/z -cm/s/a", flags: "s/secrets/z", want: "z@2 | a@3"},
 		{name: "unknown format", script: "ns/s cm/s/a,uid= -cm/s/a", flags: "s/cm/a", want: "a@2", says: "neither protobuf nor JSON"},
 		{name: "an owner in an unknown format", script: "ns/s secrets/s/z,uid= cm/s/a,owner=z -cm/s/a", flags: "s/cm/a", want: "a@3"},
-		{name: "a Service alone", script: "ns/s svc/s/a services/endpoints/s/a -svc/s/a -services/endpoints/s/a", flags: "s/svc/a", want: "a@2", says: "--resource=endpoints"},
-		{name: "and then its Endpoints", script: "ns/s svc/s/a services/endpoints/s/a -svc/s/a -services/endpoints/s/a svc/s/a", flags: "s/endpoints/a", want: "a@3"},
-		{name: "a ServiceAccount alone", script: "ns/s sa/s/a -sa/s/a", flags: "s/sa/a", want: "a@2", says: "long-lived tokens"},
+		{name: "a Service", script: "ns/s svc/s/a services/endpoints/s/a -svc/s/a -services/endpoints/s/a", flags: "s/svc/a", want: "a@2 a@3"},
+		{name: "only its Endpoints", script: "ns/s svc/s/a services/endpoints/s/a -svc/s/a -services/endpoints/s/a svc/s/a", flags: "s/endpoints/a", want: "a@3"},
+		{name: "a token", script: "ns/s sa/s/a secrets/s/t,bound=a secrets/s/x -sa/s/a -secrets/s/t -secrets/s/x", flags: "s/sa/a", want: "a@2 t@3"},
+		{name: "a volume", script: volumeDeleted, flags: "s//", want: "c@2 v@3", says: "removes the disk"},
+		{name: "the volume of a replaced claim", script: volumeDeleted + "pvc/s/c,uid=new", flags: "s//", refuses: "with its old UID"},
+		{name: "the volume of an earlier claim", script: "ns/s pvc/s/c,uid=new pv/v,bound=c -pvc/s/c -pv/v", flags: "s//", want: "c@2"},
 		{name: "a Pod by name", script: shop + "-pods/s/p", flags: "s/pods/p", want: "p@4", says: "old status and address"},
 
 		{name: "address", script: "ns/s svc/s/a,ip=1 -svc/s/a", flags: "s/svc/a", want: "a@2", says: "address 1"},
@@ -182,29 +189,36 @@ func TestChoose(t *testing.T) {
 			r.Revision, _ = strconv.ParseInt(option, 10, 64)
 			r.Cluster, r.Backup = replay(c.script)
 
-			choice, err := Choose(r)
+			found, err := Find(r)
 			if err != nil {
 				t.Fatal(err)
 			}
+			choice, got := chooseLatest(found, r.Revision)
 			refusals, advice := strings.Join(choice.Refusals, "\n"), strings.Join(choice.Advice, "\n")
 			if (refusals == "") != (c.refuses == "") || !strings.Contains(refusals, c.refuses) || !strings.Contains(advice, c.says) {
 				t.Errorf("refusals:\n%s\nadvice:\n%s", refusals, advice)
 			}
-			if got := describe(choice); c.refuses == "" && got != c.want {
+			if c.refuses == "" && got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}
 }
 
-func describe(c Choice) string {
+// chooseLatest chooses the latest deletion, or all after a revision, and describes the result.
+func chooseLatest(f *Found, revision int64) (Choice, string) {
 	switch {
-	case c.Compacted:
-		return "compacted"
-	case len(c.Groups) == 0:
-		return "nothing found"
+	case len(f.Groups) == 0:
+		return Choice{}, "nothing found"
+	case f.Groups[0].Compacted:
+		return Choice{}, "compacted"
 	}
 
+	c := f.Choose(cmp.Or(revision, f.Groups[0].Before)+1, f.Groups[0].Before+1)
+	return c, describe(c)
+}
+
+func describe(c Choice) string {
 	var stages []string
 	for _, stage := range c.Stages {
 		var words []string

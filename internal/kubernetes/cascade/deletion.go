@@ -16,21 +16,25 @@ type deletion struct {
 	Object // its last version; only the key and the name if that is compacted
 
 	// These are the revisions of its first version, of the first with a deletionTimestamp or else
-	// of the tombstone, of the tombstone, and of its return with the same UID.
-	created, began, ended, returned int64
+	// of the tombstone, of the tombstone, of the next creation of its key, and of that if it has the same UID.
+	created, began, ended, replaced, returned int64
 
 	// cause is the deletion that has set off the cascade, which can be this one.
 	cause *deletion
 }
 
 // deletions returns the deletions up to a revision, each with its cause, in the order in which they
-// began. If final is true, what exists at that revision counts as deleted directly after it, since
-// a backup does not show what happened next.
+// began. If final is true, what exists at that revision counts as deleted directly after it.
 func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final bool) []*deletion {
 	var all []*deletion
 	for key, versions := range h.Keys {
 		if name, isObject := plane.Name(key); isObject {
 			all = append(all, deletionsOf(Object{Key: key, Name: name}, versions, revision, final)...)
+		}
+	}
+	for _, d := range all {
+		if h.gap.contains(d.began) {
+			d.began = h.gap.first // An earlier version with a deletionTimestamp may be compacted.
 		}
 	}
 	slices.SortFunc(all, func(a, b *deletion) int { return cmp.Or(cmp.Compare(a.began, b.began), cmp.Compare(a.Key, b.Key)) })
@@ -50,9 +54,9 @@ func deletionsOf(o Object, versions []Version, revision int64, final bool) []*de
 			break
 		}
 		if d == nil {
-			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, returned: never}
-			if len(found) > 0 && found[len(found)-1].UID == v.UID {
-				found[len(found)-1].returned = v.Revision
+			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, replaced: never, returned: never}
+			if len(found) > 0 {
+				found[len(found)-1].replaceWith(v)
 			}
 		}
 
@@ -74,19 +78,31 @@ func deletionsOf(o Object, versions []Version, revision int64, final bool) []*de
 	return found
 }
 
+func (d *deletion) replaceWith(next Version) {
+	d.replaced = next.Revision
+	if next.UID == d.UID {
+		d.returned = next.Revision
+	}
+}
+
+// takesAlong reports whether the deletion of a parent explains one that began later.
+func (d *deletion) takesAlong(later *deletion) bool {
+	return later.created <= d.ended && later.began < d.replaced && !later.boundToNamesake(d.Object)
+}
+
 // causes has the latest deletion of each object, of those that began so far.
 type causes struct {
 	byName     map[kubernetes.Name]*deletion
 	byIdentity map[identity]*deletion
 }
 
-// add sets the cause of the next deletion: the earliest among those of its namespace, its CRD and
+// add sets the cause of the next deletion: the earliest among those of its parents and
 // its last owner. So what the garbage collector was about to delete anyway is no part of the
 // deletion of its namespace.
 func (c causes) add(d *deletion) {
 	var parents []*deletion
-	for _, name := range containers(d.Name) {
-		if parent := c.byName[name]; parent != nil && d.began <= parent.ended {
+	for _, name := range d.parents() {
+		if parent := c.byName[name]; parent != nil && parent.takesAlong(d) {
 			parents = append(parents, parent)
 		}
 	}

@@ -16,8 +16,9 @@ type Version struct {
 	Deleted  bool  // it is a tombstone
 	Leased   bool
 	kubernetes.Metadata
-	EncryptionKey string   // empty if the value is not encrypted
-	Allocations   []string // of a Service
+	EncryptionKey string             // empty if the value is not encrypted
+	Allocations   []string           // of a Service
+	Binding       kubernetes.Binding // of a PersistentVolume or a Secret
 }
 
 // History is the content of a database.
@@ -26,14 +27,21 @@ type History struct {
 	Keys map[string][]Version
 	// Revision is the latest revision, and Compacted the oldest whose state is complete.
 	Revision, Compacted int64
+
+	gap gap // only in a timeline
 }
 
 // Add records a revision of a key. Revisions must be added in their order.
 func (h *History) Add(key string, value []byte, v Version) {
 	if !v.Deleted {
 		v.Metadata, v.EncryptionKey = kubernetes.ParseMetadata(value), kubernetes.EncryptionKey(value)
-		if strings.Contains(key, "/services/specs/") {
+		switch {
+		case strings.Contains(key, "/services/specs/"):
 			v.Allocations = kubernetes.Allocations(value)
+		case strings.Contains(key, "/persistentvolumes/"):
+			v.Binding = kubernetes.ClaimOf(value)
+		case strings.Contains(key, "/secrets/"):
+			v.Binding = kubernetes.AccountOf(value)
 		}
 	}
 
@@ -53,12 +61,6 @@ func (h *History) At(key string, revision int64) (v Version, ok bool) {
 	return Version{}, false
 }
 
-// deletedAfter reports whether the last version of a key is a tombstone after that revision.
-func (h *History) deletedAfter(key string, revision int64) bool {
-	versions := h.Keys[key]
-	return len(versions) > 0 && versions[len(versions)-1].Deleted && versions[len(versions)-1].Revision > revision
-}
-
 // Object is a version of an object.
 type Object struct {
 	Key string
@@ -70,6 +72,7 @@ type Object struct {
 var (
 	namespaces  = kubernetes.Resource{Name: "namespaces"}
 	pods        = kubernetes.Resource{Name: "pods"}
+	events      = kubernetes.Resource{Name: "events"}
 	services    = kubernetes.Resource{Name: "services"}
 	endpoints   = kubernetes.Resource{Name: "endpoints"}
 	claims      = kubernetes.Resource{Name: "persistentvolumeclaims"}
@@ -90,6 +93,35 @@ func containers(n kubernetes.Name) []kubernetes.Name {
 		found = append(found, kubernetes.Name{Resource: definitions, Name: n.Resource.String()})
 	}
 	return found
+}
+
+func (o Object) isContainer() bool { return o.Resource == namespaces || o.Resource == definitions }
+
+// boundTo returns the object that Kubernetes deletes this one after, although that does not own it.
+func (o Object) boundTo() (name kubernetes.Name, bound bool) {
+	switch o.Resource {
+	case endpoints:
+		name = kubernetes.Name{Resource: services, Namespace: o.Namespace, Name: o.Name.Name}
+	case volumes:
+		name = kubernetes.Name{Resource: claims, Namespace: o.Binding.Namespace, Name: o.Binding.Name}
+	case kubernetes.Secrets:
+		name = kubernetes.Name{Resource: accounts, Namespace: o.Namespace, Name: o.Binding.Name}
+	}
+	return name, name.Name != ""
+}
+
+// boundToNamesake reports whether the object is bound to one that has the name of another, but not its UID.
+func (o Object) boundToNamesake(other Object) bool {
+	name, _ := o.boundTo()
+	return name == other.Name && o.Binding.UID != "" && other.UID != "" && o.Binding.UID != other.UID
+}
+
+// parents returns the objects that take this one with them without an owner reference.
+func (o Object) parents() []kubernetes.Name {
+	if name, bound := o.boundTo(); bound {
+		return append(containers(o.Name), name)
+	}
+	return containers(o.Name)
 }
 
 // identity is what an owner reference is matched by: the UID, or for an object whose UID cannot be
@@ -128,8 +160,10 @@ func plural(kind string) string {
 }
 
 // replaceable reports whether the object is a Pod that its controller creates anew.
-func (o Object) replaceable() bool {
-	return o.Resource == pods && slices.ContainsFunc(o.Owners, func(owner kubernetes.Owner) bool { return owner.Controller })
+func (o Object) replaceable() bool { return o.Resource == pods && o.controlled() }
+
+func (o Object) controlled() bool {
+	return slices.ContainsFunc(o.Owners, func(owner kubernetes.Owner) bool { return owner.Controller })
 }
 
 // state is the objects that exist at one time.

@@ -65,9 +65,8 @@ func (p *planner) place(o Object, places map[string]place) place {
 
 	at := place{phase: phaseReadable, family: o.Key}
 	switch {
-	case o.Resource == accounts, o.Resource == volumes, o.Resource == definitions:
-		// The token controller deletes a Secret whose ServiceAccount is missing, and the volume
-		// controller marks a claim as lost whose volume is.
+	case o.Resource == accounts, o.Resource == definitions:
+		// The token controller deletes a Secret whose ServiceAccount is missing.
 		at.rank = -1
 	case o.Resource == namespaces:
 		at.phase = phaseNamespace
@@ -75,6 +74,15 @@ func (p *planner) place(o Object, places map[string]place) place {
 		at.phase = phaseEncrypted
 	}
 	places[o.Key] = at // Owners can form a cycle.
+
+	// A volume without its claim would be reclaimed, and a controller creates Endpoints as soon as it sees the Service.
+	name, _ := o.boundTo()
+	if parent, returns := p.missing.byName[name]; returns {
+		if after := p.place(parent, places); after.phase >= at.phase {
+			at = after
+			at.depth++
+		}
+	}
 
 	owners := p.missing.ownersOf(o)
 	for _, owner := range owners {

@@ -17,8 +17,6 @@ type planner struct {
 	live      state // of the cluster
 	missing   state // what will be written
 
-	earlier map[string]bool // the keys of members that were deleted on purpose
-
 	// allocated has the Service that has each address and node port now.
 	allocated map[string]kubernetes.Name
 	// leftOut has the objects that cannot come back, by the reason.
@@ -38,29 +36,27 @@ func newPlanner(r Request, s selection, members []Object) *planner {
 	return p
 }
 
-func (p *planner) plan(c *Choice) {
+// plan fills a choice. before is the last revision before the deletion.
+func (p *planner) plan(c *Choice, before int64) {
 	var objects []Object
 	var replaced int
 	for _, o := range p.members {
 		now, exists := p.live.byName[o.Name]
 		switch {
-		case o.replaceable() && p.selection.resource != pods:
+		case p.selection.replaced(o):
 			replaced, c.LeftOut = replaced+1, append(c.LeftOut, o)
 		case exists && now.Terminating:
 			p.leaveOut(o, p.terminatingWith(o))
 		case exists:
 			c.Existing = append(c.Existing, o)
-		case p.earlier[o.Key]:
-			c.Earlier = append(c.Earlier, o)
 		default:
 			objects = append(objects, o)
 			p.missing.add(o)
 		}
 	}
 	objects = p.withoutDoomed(objects)
-
-	if len(c.Earlier) > 0 {
-		c.Advice = append(c.Advice, fmt.Sprintf("To bring back what was deleted earlier too, use --rev=%d", p.Backup.Revision))
+	if replaced > 0 {
+		c.Advice = append(c.Advice, fmt.Sprintf("Pods that have a controller are left out (%d): it creates new ones", replaced))
 	}
 
 	var reasons []string
@@ -79,7 +75,7 @@ func (p *planner) plan(c *Choice) {
 	}
 
 	c.Stages, c.Sensitive = p.stages(objects), Sensitive(objects)
-	c.Advice = append(c.Advice, p.advice(objects, replaced, c.Groups[0])...)
+	c.Advice = append(c.Advice, p.advice(objects, before)...)
 	advice, refusals := CheckEncryption(p.Cluster, p.Plane, objects, p.Force)
 	c.Advice, c.Refusals = append(c.Advice, advice...), slices.Concat(c.Refusals, refusals, p.stillCollected())
 }
@@ -129,6 +125,14 @@ func (p *planner) risk(o Object) string {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, and the garbage collector would delete what it owned: "+
 			"bring back the owner", o.Owners[0].Kind, o.Owners[0].Name)
 	}
+	// Endpoints can exist without a Service.
+	if name, bound := o.boundTo(); bound && o.Resource != endpoints && !p.selection.selects(o.Name) {
+		now, exists := p.live.byName[name]
+		if _, returns := p.missing.byName[name]; !returns && (!exists || o.boundToNamesake(now)) {
+			return fmt.Sprintf("%s does not exist with its old UID, "+
+				"and Kubernetes may delete what was bound to it: bring it back", name)
+		}
+	}
 	for _, allocation := range o.Allocations {
 		if other, taken := p.allocated[allocation]; taken {
 			return fmt.Sprintf("its %s now belongs to %s, and both would have it: create one of the two anew", allocation, other)
@@ -161,14 +165,15 @@ func (p *planner) terminatingWith(o Object) string {
 // terminating explains that a deletion must end first. Kubernetes cannot take one back, and this
 // command overwrites nothing.
 func (p *planner) terminating(n kubernetes.Name) string {
-	get := fmt.Sprintf("kubectl get %s %s", n.Resource, n.Name)
+	resource, namespace, name := quoted(n)
+	get := fmt.Sprintf("kubectl get %s %s", resource, name)
 	if n.Namespace != "" {
-		get += " --namespace=" + n.Namespace
+		get += " --namespace=" + namespace
 	}
 	text := fmt.Sprintf("%s is still terminating, and its deletion cannot be stopped: repeat this command when it is gone; "+
 		"`%s --output=yaml` shows what it waits for", n, get)
 	if p.Backup == nil {
-		text += ". The history may be compacted by then, so first run `etcd-monitor ctl snapshot save FILE`, and then add --from=FILE"
+		text += ". The history may be compacted by then, so first run `" + p.Ctl + " snapshot save FILE`, and then add --from=FILE"
 	}
 	return text
 }

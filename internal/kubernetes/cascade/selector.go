@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/kubernetes"
 )
 
@@ -31,13 +32,19 @@ func (s Selector) Check() error {
 
 // flagsFor returns the flags that select an object.
 func flagsFor(n kubernetes.Name) string {
+	resource, namespace, name := quoted(n)
 	switch {
 	case n.Resource == namespaces:
-		return "--namespace=" + n.Name
+		return "--namespace=" + name
 	case n.Namespace == "":
-		return fmt.Sprintf("--resource=%s --name=%s", n.Resource, n.Name)
+		return fmt.Sprintf("--resource=%s --name=%s", resource, name)
 	}
-	return fmt.Sprintf("--namespace=%s --resource=%s --name=%s", n.Namespace, n.Resource, n.Name)
+	return fmt.Sprintf("--namespace=%s --resource=%s --name=%s", namespace, resource, name)
+}
+
+// quoted returns the parts of a name for a shell. Those of RBAC objects can have any character but a slash.
+func quoted(n kubernetes.Name) (resource, namespace, name string) {
+	return config.ShellQuote(n.Resource.String()), config.ShellQuote(n.Namespace), config.ShellQuote(n.Name)
 }
 
 // shortNames has those short names of kubectl that a deletion is likely to have been typed with.
@@ -85,6 +92,8 @@ func (s selection) selects(n kubernetes.Name) bool {
 	}
 	return n.Resource == s.resource && (s.Name == "" || n.Name == s.Name) && (s.Namespace == "" || n.Namespace == s.Namespace)
 }
+
+func (s selection) replaced(o Object) bool { return o.replaceable() && s.resource != pods }
 
 func (s selection) isNamespace(n kubernetes.Name) bool {
 	return n == kubernetes.Name{Resource: namespaces, Name: s.Namespace}
