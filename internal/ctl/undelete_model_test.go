@@ -162,6 +162,7 @@ func (m *keyModel) mistake(namespace bool) (deleted keyState, revisions [2]int64
 		m.change(m.prefix + "0")
 		m.change(m.prefix)
 		m.deletePrefix(m.namespaceKey())
+		m.past = m.past[:len(m.past)-2] // A --rev within the cascade stands for the state before it.
 		return deleted, [2]int64{revisions[0], m.revision()}
 	case m.random.IntN(3) == 0:
 		for i := range 30 {
