@@ -52,7 +52,7 @@ func (l *undeleteLab) names(prefix string) string {
 }
 
 // act carries out a script below a prefix, and returns the command that undeletes there. KEY writes a key, ~KEY one
-// with the lease that "expire" ends, -KEY deletes a prefix and !KEY undeletes one.
+// with the lease that "expire" ends, -KEY deletes a prefix and !KEY undeletes one. "tick" writes elsewhere.
 func (l *undeleteLab) act(prefix, script string) []string {
 	args, lease := []string{"undelete", "--prefix", prefix, "--yes"}, l.grant()
 	for word := range strings.FieldsSeq(script) {
@@ -63,6 +63,8 @@ func (l *undeleteLab) act(prefix, script string) []string {
 			args = append(args, "--from="+file)
 		case word == "compact":
 			l.compactAll()
+		case word == "tick":
+			l.put("/elsewhere", "")
 		case word == "expire":
 			_, err := l.client.Revoke(l.t.Context(), lease)
 			etcdtest.OK(l.t, err)
@@ -102,6 +104,12 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 		{name: "partly undone", script: "a1 a2 x1 x2 x3 -a !a1 -x", choice: 1, want: "a1 a2"},
 		{name: "compacted in a loop", script: "a b -a compact -b", choice: 2, want: "b", says: "Still missing (1)", code: cli.ExitFailed},
 		{name: "compacted in a loop, with a backup", script: "a b c backup -a -b compact -c", choice: 3, want: "a b c"},
+		{name: "only the end of a loop is left", script: "a b -a tick compact -b", choice: 1, want: "b", says: "compacted up to"},
+		{name: "only its end is saved", script: "a b -a tick compact -b backup", choice: 1, want: "b", says: "compacted up to"},
+		{name: "a loop is newer than the backup", script: "x backup a b -a tick compact -b", choice: 1, want: "b x", says: "Neither"},
+		{name: "a gap before a prefix", script: "x backup a1 a2 compact -a", want: "a1 a2 x", says: "Neither the backup nor"},
+		{name: "the backup shows no loop", script: "a b compact backup tick compact -b", want: "a b"},
+		{name: "created since the compaction", script: "a compact b -a", want: "a b"},
 		{name: "cleaned up since the backup", script: "x a1 a2 backup -x compact -a", choice: 2, want: "a1 a2"},
 		{name: "newer than the backup", script: "a backup b -", want: "a b", says: "the backup lacks them (1)"},
 		{name: "all newer than the backup", script: "x backup -x a1 a2 -a", want: "a1 a2"},

@@ -96,6 +96,8 @@ func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
 		{script: "ns a b backup -a -b b compact", says: "may have left them out on purpose"},
 		{script: "ns a b backup -a compact dying -b -ns", says: "does not show when"},
 		{script: "ns a backup b -a -b compact", says: "still lacks 1 deleted key"},
+		{script: "ns a b -a ns compact -b", says: "whose beginning is compacted"},
+		{script: "ns x backup a b b -a ns compact -b", says: "whose beginning is compacted"},
 		{script: "ns a b dying -a compact -b -ns", says: "the state before it is compacted"},
 	} {
 		namespace := fmt.Sprint("shop", i)

@@ -85,15 +85,16 @@ func (c *Choice) blindSpots(r Request) (advice []string) {
 			"deleted on purpose before it come back too, and values from the backup lack later changes.")
 	}
 
-	gap := r.gap()
+	gap, start := r.gap(), r.timelineStart()
+	adjoinsGap := !slices.ContainsFunc(c.deletions, func(d deletion) bool { return gap.Last < d.First && d.First < c.Span.First })
 	switch {
-	case !gap.IsZero() && r.Origin.Foreign == "" && c.Span.First <= gap.Last:
+	case !gap.IsZero() && r.Origin.Foreign == "" && adjoinsGap:
 		advice = append(advice, fmt.Sprintf("Neither the backup nor the cluster has %s. It is unknown how many keys were created "+
 			"and deleted in that time.", gap.describe()))
-	case r.Backup != nil || r.Live.Compacted == 0 || r.Revision != 0 || len(chosen) == 0:
+	case start == 0 || r.Revision != 0 || len(chosen) == 0:
 	case !c.Search.IsZero() || c.deletions[len(c.deletions)-1].overlaps(c.Span):
 		advice = append(advice, fmt.Sprintf("The history is compacted up to revision %d. If the mistake began before that, "+
-			"only a backup has its earlier keys.", r.Live.Compacted))
+			"only an earlier backup has its first keys.", start))
 	}
 	return advice
 }

@@ -21,10 +21,13 @@ type deletion struct {
 	open int
 	// undoneAt is the last revision at which undelete has brought back one of its keys; 0 if it has not.
 	undoneAt int64
+	// lastCreation is the last revision before it that is known to have created a selected key; 0 if there is none.
+	lastCreation int64
 
 	undated   bool // It has all that vanished between the end of the backup and the cluster's compaction.
 	compacted bool // The values before it are in neither database.
 	oneObject bool // The request named one object of Kubernetes, which was no namespace or CRD.
+	oneOfMany bool // The request named one key or object, and the selection can have others.
 	follows   bool // No selected key was created since the previous deletion.
 	// routine says why it is probably no mistake, as the end of a sentence; empty if it may be one.
 	routine string
@@ -100,9 +103,12 @@ func (p present) add(d *deletion, key deletedKey, wanted bool) {
 // markSeries finds the deletions that follow each other without any of these creations in between.
 func markSeries(deletions []deletion, creations []int64) {
 	slices.Sort(creations)
-	for i := 1; i < len(deletions); i++ {
-		next, _ := slices.BinarySearch(creations, deletions[i].Last+1)
-		deletions[i-1].follows = next == len(creations) || creations[next] >= deletions[i-1].First
+	for i := range deletions {
+		d := &deletions[i]
+		if next, _ := slices.BinarySearch(creations, d.First); next > 0 {
+			d.lastCreation = creations[next-1]
+		}
+		d.follows = i+1 < len(deletions) && d.lastCreation <= deletions[i+1].Last
 	}
 }
 

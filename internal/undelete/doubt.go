@@ -30,6 +30,11 @@ func (c *Choice) weigh(r Request) {
 			latest.routine, compacted)
 		c.NeedsBackup, c.Search = true, Span{First: compacted, Last: compacted}
 	}
+	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayContinue(hidden) {
+		c.Doubt = fmt.Sprintf("the latest deletion, at %s, may be the end of a loop or a cascade whose beginning is compacted, "+
+			"at revision %d or earlier", latest.describe(), hidden.Last)
+		c.NeedsBackup, c.Search = true, Span{First: hidden.Last, Last: latest.Last}
+	}
 	if c.Doubt == "" {
 		return
 	}
@@ -56,6 +61,12 @@ func (c *Choice) weigh(r Request) {
 	if oldest := c.deletions[len(c.deletions)-1]; r.Backup == nil && r.Live.Compacted > 0 && all.overlaps(oldest.Span) {
 		c.NeedsBackup, c.Search = true, Span{First: min(all.First, r.Live.Compacted), Last: all.Last}
 	}
+}
+
+// mayContinue reports whether a deletion may be the last of a series that began in compacted revisions. A creation
+// after them ends a series. If the last one came before them, the backup would show the keys that vanished there.
+func (d *deletion) mayContinue(hidden Span) bool {
+	return d.oneOfMany && d.open > 0 && d.undoneAt == 0 && hidden.contains(max(d.lastCreation, 1))
 }
 
 // onlyExpired reports whether all deletions are routine, and have nothing to bring back.

@@ -97,7 +97,7 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	}
 
 	keys := r.timeline(saved, now.keys)
-	deletions := deletionsOf(r, now, keys)
+	deletions := b.deletionsOf(r, now, keys)
 	if r.Backup == nil && (len(deletions) == 0 || deletions[0].compacted) {
 		return b.withoutDeletion(r, now.keys)
 	}
@@ -138,7 +138,7 @@ func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 }
 
 // deletionsOf returns a deletion for each revision that has tombstones in a timeline.
-func deletionsOf(r Request, now present, keys Keys) []deletion {
+func (b ByKey) deletionsOf(r Request, now present, keys Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
 	for _, k := range keys {
@@ -166,6 +166,7 @@ func deletionsOf(r Request, now present, keys Keys) []deletion {
 	var deletions []deletion
 	for _, d := range byRevision {
 		d.placeInTimeline(r, keys)
+		d.oneOfMany = b.Prefix && d.keys == 1 && !d.undated
 		deletions = append(deletions, *d)
 	}
 	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })

@@ -56,7 +56,7 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
 	}
 	var live Keys
-	o := objects{request: r}
+	o := objects{request: r, named: b.Name != ""}
 	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
 		return Choice{}, err
 	}
@@ -131,6 +131,7 @@ type objects struct {
 	found   *cascade.Found
 	now     present
 	saved   Keys
+	named   bool // They are selected by name.
 }
 
 // version returns the version of a key that was written at a revision, and whether it is from the backup.
@@ -160,6 +161,7 @@ func (o objects) deletions() (deletions []deletion) {
 			now.add(&d, key, now.canCreate(v) && !o.found.Replaced(object))
 		}
 
+		d.oneOfMany = d.oneObject && !o.named
 		if g.Pruned {
 			d.routine = "may be the work of the object's controller"
 		}

@@ -31,6 +31,17 @@ func (r Request) gap() Span {
 	return s
 }
 
+// hiddenBefore returns the last compacted revisions before this one that the timeline lacks; zero if there are none.
+func (r Request) hiddenBefore(revision int64) Span {
+	if gap := r.gap(); !gap.IsZero() && gap.Last < revision && r.Origin.Foreign == "" {
+		return gap
+	}
+	if start := r.timelineStart(); start > 0 {
+		return Span{First: 1, Last: start}
+	}
+	return Span{}
+}
+
 // foreignState returns the keys of a foreign backup at the requested revision, as versions of revision 0.
 func (r Request) foreignState(saved Keys) (state Keys) {
 	for _, k := range saved {

@@ -75,9 +75,10 @@ func Find(r Request) (*Found, error) {
 
 	for key, versions := range h.Keys {
 		name, isObject := r.Plane.Name(key)
-		for _, v := range versions {
-			if isObject && v.Created == v.Revision && s.selects(name) && !s.routine(Object{Name: name, Version: v}) {
-				f.Creations = append(f.Creations, v.Revision)
+		for i, v := range versions {
+			first := !v.Deleted && (i == 0 || v.Created != versions[i-1].Created) // The creation itself may be compacted.
+			if isObject && first && s.selects(name) && !s.routine(Object{Name: name, Version: v}) {
+				f.Creations = append(f.Creations, v.Created)
 			}
 		}
 	}
