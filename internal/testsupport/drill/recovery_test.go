@@ -64,14 +64,15 @@ func (d *disaster) plan() string {
 	d.random.Shuffle(len(d.flags), func(i, j int) { d.flags[i], d.flags[j] = d.flags[j], d.flags[i] })
 
 	// The quotes keep the drill from replacing the path before it is printed for all machines.
-	command := fmt.Sprintf(`etcd-monitor ctl --endpoints=%s repair quorum --member-data-dir=/var"/lib/etcd"%s %s`,
+	forAll := strings.NewReplacer("=/var/lib/etcd", `=/var"/lib/etcd"`).Replace
+	command := fmt.Sprintf("etcd-monitor ctl --endpoints=%s repair quorum --member-data-dir=/var/lib/etcd%s %s",
 		strings.Join(endpoints, ","), oneOf(d.random, "", "/"), strings.Join(d.flags, " "))
 	if d.unreadable {
-		refusal := d.Machine(1).Refused(command)
+		refusal := d.Machine(1).Refused(forAll(command))
 		d.Shows(refusal, "truncated", "--use=")
 		command = Printed(refusal)[0]
 	}
-	return d.Machine(1).Run(command)
+	return d.Machine(1).Run(forAll(command))
 }
 
 var promisedRevision = regexp.MustCompile(`accepted after revision (\d+)`)
