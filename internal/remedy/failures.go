@@ -69,7 +69,7 @@ func (f *failures) lastResult(r *Report, policy string) Outcome {
 		if !lastActivity(o.Attempt).Before(last.Begun) && !o.Open() {
 			f.unrecorded = Outcome{} // the cluster has this attempt, or a later one
 		}
-		if f.unrecorded.Result == "" || o.Begun.After(last.Ended) {
+		if f.unrecorded.Result == "" || o.Begun.After(lastActivity(last.Attempt)) {
 			last = o
 		}
 	}

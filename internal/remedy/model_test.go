@@ -21,6 +21,13 @@ func TestSoakModel(t *testing.T) {
 	compareWithModel(t, 100_000)
 }
 
+// In this sequence, the clock is set back during a remedy, so that it ends before an earlier one has begun.
+func TestModelWithARemedyThatEndsInThePast(t *testing.T) {
+	const seed = 1034341479
+	m := modelCheck{simWorld: newWorld(seed), t: t, seed: seed, occurred: map[string]int{}, wrong: map[string]int{}}
+	m.sequence()
+}
+
 func TestModelClock(t *testing.T) {
 	before, after := clockAt(0, 0), clockAt(time.Minute, -time.Hour)
 	if passed, shown := after.Sub(before), after.Round(0).Sub(before); passed != time.Minute || shown != -59*time.Minute {
