@@ -51,7 +51,10 @@ var serviceDrills = []Drill{{
 		m1, m3 := s.Machine(1), s.Machine(3)
 		m3.Lead()
 		exporter := s.Serve()
-		exporter.Await("m3 is up", "/metrics", regexp.MustCompile(`member_up\{.*"m3".* 1\n`).MatchString)
+
+		// A wait counts as a stall only between two answers.
+		probed := regexp.MustCompile(`probe_duration_seconds_count\{.*"m3".*"read_serializable".* [1-9]`)
+		exporter.Await("m3 has answered a probe", "/metrics", probed.MatchString)
 		etcdtest.OK(s.T, m3.Freeze())
 		<-time.After(3 * time.Second) // the fault itself
 		etcdtest.OK(s.T, m3.Thaw())
