@@ -66,6 +66,7 @@ func version(v string) flaw { return func(d *datadir.Directory) { d.Database.Ver
 func among(ids ...cluster.ID) flaw {
 	return func(d *datadir.Directory) { d.Database.Members = list(ids...) }
 }
+
 func learner(id cluster.ID) flaw {
 	return func(d *datadir.Directory) { d.Database.Members[id-1].IsLearner = true }
 }
