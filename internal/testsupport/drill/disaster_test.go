@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -129,7 +130,13 @@ func (d *disaster) strike(m *Machine, f fate) {
 
 	switch f {
 	case stopped:
-		etcdtest.OK(d.T, m.Stop(d.T.Context()))
+		// etcd 3.4 and 3.5 may never end while a peer is frozen. Stop then kills it, as systemd would.
+		ctx, cancel := context.WithTimeout(d.T.Context(), 15*time.Second)
+		defer cancel()
+		if err := m.Stop(ctx); err != nil {
+			d.T.Log(err)
+			d.strike(m, crashed)
+		}
 	case crashed:
 		m.Crash()
 	case frozen:
