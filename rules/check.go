@@ -19,7 +19,7 @@ import (
 const (
 	// maxDuration is for what no other limit counts, such as regular expressions and the analysis of
 	// HTML templates. Real files take a fraction of a second.
-	maxDuration = 10 * time.Second
+	maxDuration = 10 * time.Second * slowdown
 	// maxProblems is needed because aliases repeat a mistake.
 	maxProblems = 1000
 	// maxKey is how many characters of a key the paths below it repeat.
