@@ -24,6 +24,12 @@ func files(f config.TLS) func(*Options) {
 	return func(o *Options) { o.Cluster.TLS = f }
 }
 
+// longDeadlines is for tests about why a handshake fails. On a busy machine, that can take longer than the
+// usual deadlines, and the reason would then be a timeout.
+func longDeadlines(o *Options) {
+	o.LocalTimeout, o.LinearizableTimeout, o.Cluster.DialTimeout = 9*time.Second, 9*time.Second, 9*time.Second
+}
+
 // issue creates a certificate, or fails the test.
 func issue(t *testing.T, ca *etcdtest.CA, c etcdtest.Cert) etcdtest.KeyPair {
 	t.Helper()
@@ -117,7 +123,7 @@ func TestClientCertificates(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newObserver(t, e.Endpoints(), files(config.TLS{
 				CAFile: test.ca.File, CertFile: test.pair.CertFile, KeyFile: test.pair.KeyFile,
-			}))
+			}), longDeadlines)
 			for range test.rounds {
 				v := judge(t, c)
 				allFailed(t, v, e.Endpoints(), test.want)
