@@ -82,14 +82,14 @@ func running(f *ops.Facts) (sources []*Source) {
 		s := &Source{
 			Name: m.Label, Kind: RunningMember, Member: m.Label, Role: Voter, ClusterID: st.ClusterID.String(),
 			Revision: st.Revision.Ptr(), Index: st.RaftIndex.Ptr(),
-			method: force, id: m.ID, term: st.Term, applied: st.Applied.V, members: f.List,
+			method: force, id: m.ID, term: st.Term, members: f.List,
 		}
 		if m.Learner || st.IsLearner {
 			s.Role, s.method, s.Index = Learner, restoreOwn, st.Applied.Ptr()
 		}
 
-		if st.RaftIndex.OK && st.Applied.OK && st.Revision.OK {
-			s.Replays = *s.Index > s.applied
+		if applied, known := st.Applied.Get(); known && st.RaftIndex.OK && st.Revision.OK {
+			s.applied, s.Replays = applied, *s.Index > applied
 		} else {
 			s.method, s.Index, s.Revision = unusable, nil, nil
 			s.Damage = "its status has no valid raft index or revision"

@@ -35,7 +35,7 @@ var layers = []struct {
 		"internal/ops", "internal/ops/snapshot", "internal/diagnose", "internal/diagnose/top", "internal/explain",
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
-	{"lost data", []string{"internal/undelete", "internal/recovery"}},
+	{"lost data", []string{"internal/recovery", "internal/undelete"}},
 	{"remedies and ctl", []string{"internal/remedy", "internal/ctl"}},
 	{"server", []string{"internal/httpserver"}},
 	{"web pages", []string{"internal/api/page"}},
