@@ -42,10 +42,12 @@ func walkConfigurations(t *testing.T, more func(tried int) bool) {
 		write(t, name, content)
 	}
 
+	// One port serves all attempts, because a long walk would use up those that tests may take.
+	address, err := freeport.Addr()
+	etcdtest.OK(t, err)
+
 	tried, valid := 0, 0
 	for ; more(tried); tried++ {
-		address, err := freeport.Addr()
-		etcdtest.OK(t, err)
 		text, err := json.MarshalIndent(randomConfiguration(random, keys, address), "", " ")
 		etcdtest.OK(t, err)
 		write(t, "monitor.yml", string(text))
