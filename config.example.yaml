@@ -235,6 +235,29 @@ alerts:
   #  warning: [slack, email]
   #  info: [email]
 
+# How your Prometheus labels things. Metrics, rules, routes and dashboards follow it.
+prometheus:
+  # Choose another name, such as etcd_cluster, if `cluster` already names the site.
+  cluster_label: cluster
+  # Labels that every alert keeps, so that you can route and silence by them.
+  #keep_labels: [team, namespace]
+  # The rest is for the native rules, which read etcd's own metrics.
+  #etcd_selector: job="kube-etcd"
+  #native_limits:
+  #  max_leader_changes_per_hour: 3
+  #  max_pending_proposals: 100
+  #  db_quota_ratio_warning: 0.8
+  #  db_quota_ratio_critical: 0.95
+  #  wal_fsync_p99_seconds_warning: 100ms
+  #  wal_fsync_p99_seconds_critical: 500ms
+  #  backend_commit_p99_seconds: 250ms
+  #  watchers: 10000
+  #  keys_fall_ratio: 0.1
+  #  keys_fall_min: 100
+  #  leases_per_hour: 100000
+  #  peer_round_trip_p99_seconds: 150ms
+  #  request_p99_seconds: 1s
+
 # The Alertmanager that handles the alerts.
 alertmanager:
   # For alerts and silences in the API: the URL of each instance of Alertmanager.

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 // Delivery is a configuration for Alertmanager, with the secrets it needs.
@@ -32,6 +33,8 @@ type DeliveryOptions struct {
 	// SecretsDir is the directory for secrets that the configuration contains
 	// itself. If it is "", the configuration must not contain any.
 	SecretsDir string
+	// Site has the labels by which alerts are grouped and muted.
+	Site promql.Site
 }
 
 // ErrSecrets is the error for a configuration that contains secrets when no
@@ -53,13 +56,17 @@ func Alertmanager(a config.Alerts, o DeliveryOptions) (*Delivery, error) {
 	}
 	r := &renderer{top: doc.Content[0], alerts: a, o: o, secrets: map[string]config.Secret{}}
 	doc.HeadComment, r.top.HeadComment, r.top.Content[0].HeadComment = preface, "", ""
+	if err := labelRoutes(r.top, o.Site); err != nil {
+		return nil, fmt.Errorf("alertmanager.yml: %w", err)
+	}
+
 	r.global()
 	r.routes()
 	r.receivers()
 	if len(r.inline) > 0 {
 		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inline, ", "))
 	}
-	out, err := yaml.Dump(&doc, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1))
+	out, err := dump(&doc)
 	if err != nil {
 		return nil, err
 	}

@@ -160,3 +160,16 @@ func clone(n *yaml.Node) *yaml.Node {
 	}
 	return &c
 }
+
+// descend calls visit for n and all nodes below it. What an alias stands for is visited only once.
+func descend(n *yaml.Node, visit func(*yaml.Node)) {
+	visit(n)
+	for _, child := range n.Content {
+		descend(child, visit)
+	}
+}
+
+// dump writes YAML in the layout of the bundled files.
+func dump(v any) ([]byte, error) {
+	return yaml.Dump(v, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1))
+}

@@ -40,7 +40,12 @@ func (m Manifest) validate() error {
 // contains the file itself, indented, so Prometheus gets the same rules either
 // way.
 func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
-	text, err := Rules(name, l)
+	return m.Render(name, Options{Links: l})
+}
+
+// Render is PrometheusRule with all settings.
+func (m Manifest) Render(name string, o Options) ([]byte, error) {
+	text, err := Render(name, o)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 //go:embed *.rules.yml alertmanager.yml templates/*.tmpl
@@ -39,17 +40,48 @@ type Links struct {
 	Dashboards string // URL of Grafana
 }
 
-// Rules returns a rule file for Prometheus.
-func Rules(name string, l Links) ([]byte, error) {
-	file, ok := map[string]string{Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml", APIServer: "etcd-apiserver.rules.yml"}[name]
-	if !ok {
-		return nil, fmt.Errorf("unknown rules %q: use one of %s", name, strings.Join(Names, ", "))
+// Options are the settings of a rule file. The zero value gives the bundled file.
+type Options struct {
+	Links Links
+	Site  promql.Site
+	// Quotas are for the rule file APIServer, and an error for the others.
+	Quotas Quotas
+	// StatusPage is the URL at which people reach etcd-monitor, "" if it is unknown.
+	StatusPage string
+}
+
+// Rules returns a rule file for Prometheus, with the default labels.
+func Rules(name string, l Links) ([]byte, error) { return Render(name, Options{Links: l}) }
+
+// Render returns a rule file for Prometheus.
+func Render(name string, o Options) ([]byte, error) {
+	text, err := bundled(name)
+	if !o.Site.IsDefault() || o.StatusPage != "" {
+		text, err = forSite(name, o.Site, o.StatusPage)
 	}
-	text, err := files.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	return l.replace(text)
+
+	text, err = o.Links.replace(text)
+	if err != nil || len(o.Quotas) == 0 {
+		return text, err
+	}
+	return o.Quotas.Apply(text)
+}
+
+// FileName returns the usual name of a rule file, "" if there is no such file.
+func FileName(name string) string {
+	return map[string]string{
+		Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml", APIServer: "etcd-apiserver.rules.yml",
+	}[name]
+}
+
+func bundled(name string) ([]byte, error) {
+	if FileName(name) == "" {
+		return nil, fmt.Errorf("unknown rules %q: use one of %s", name, strings.Join(Names, ", "))
+	}
+	return files.ReadFile(FileName(name))
 }
 
 // replace puts the links into a rule file.
@@ -99,6 +131,22 @@ func Templates() (map[string][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+	}
+	return all, nil
+}
+
+// RenderTemplates is Templates for the labels of a site.
+func RenderTemplates(site promql.Site) (map[string][]byte, error) {
+	all, err := Templates()
+	if err != nil {
+		return nil, err
+	}
+	for name, text := range all {
+		form, err := promql.TemplateForm(string(text))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		all[name] = []byte(site.Fill(form))
 	}
 	return all, nil
 }

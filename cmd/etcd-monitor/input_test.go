@@ -31,6 +31,10 @@ var flagSamples = map[string]string{
 	"dial-timeout": "20s", "health-check-interval": "20s", "metrics-interval": "20s", "collector.timeout": "20s", "collector.hash.interval": "20s",
 	"config.poll-interval": "20s", "duration": "20s", "warmup": "20s", "ramp": "20s", "timeout": "20s", "cleanup-timeout": "20s", "find-step": "20s",
 	"pushgateway.expected-interval": "20s",
+
+	"prometheus.cluster-label": "a", "prometheus.keep-labels": "a", "prometheus.etcd-selector": `job="a"`,
+	"native-limit.db-quota-ratio-warning": "0.5", "native-limit.db-quota-ratio-critical": "0.9", "native-limit.keys-fall-ratio": "0.2",
+	"native-limit.wal-fsync-p99-seconds-warning": "0.2",
 }
 
 // sampleOf returns a flag with a value other than its default.

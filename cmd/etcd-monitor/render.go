@@ -30,9 +30,9 @@ func addRender(app *kingpin.Application) []verb {
 }
 
 // printVerb completes a command that prints a text.
-func printVerb(cmd *kingpin.CmdClause, text func() ([]byte, error)) verb {
-	return verb{name: cmd.FullCommand(), run: func(_ context.Context, stdout, _ io.Writer) error {
-		b, err := text()
+func printVerb(cmd *kingpin.CmdClause, text func(ctx context.Context, stderr io.Writer) ([]byte, error)) verb {
+	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+		b, err := text(ctx, stderr)
 		if err == nil {
 			_, err = stdout.Write(b)
 		}

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"slices"
@@ -16,65 +18,86 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// ruleSet is the choice of a rule file, and its settings.
-type ruleSet struct {
-	name, grafana, runbooks *string
-	quotas                  *[]string
+// ruleFlags are the settings of rules that are not in the configuration.
+type ruleFlags struct {
+	grafana, runbooks *string
+	quotas            *[]string
 }
 
-// addRuleSet adds the argument that selects a rule set, and the flags for its settings.
-func addRuleSet(cmd *kingpin.CmdClause, runbooks *string) ruleSet {
-	s := ruleSet{runbooks: runbooks}
-	s.quotas = cmd.Flag("quota", "Set the quota of etcd's database, such as 8GiB, which the rule set apiserver requires. "+
+func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
+	f := ruleFlags{runbooks: runbooks}
+	f.quotas = cmd.Flag("quota", "Set the quota of etcd's database, such as 8GiB, which the rule set apiserver requires. "+
 		"CLUSTER=SIZE sets it for one cluster. Can be repeated.").PlaceHolder("SIZE").NoEnvar().Strings()
-	s.grafana = cmd.Flag("dashboard-base-url", "Base URL of Grafana, for links to dashboards.").PlaceHolder("URL").NoEnvar().String()
-	s.name = cmd.Arg("NAME", "Rule set: exporter uses the metrics of etcd-monitor, native uses only etcd's own metrics, apiserver only those of Kubernetes' API server.").
-		Default(rules.Exporter).Enum(rules.Names...)
-	return s
+	f.grafana = cmd.Flag("dashboard-base-url", "Base URL of Grafana, for links to dashboards.").PlaceHolder("URL").NoEnvar().String()
+	return f
 }
 
-// render returns the chosen rules in a format, with their settings.
-func (s ruleSet) render(format func(string, rules.Links) ([]byte, error)) ([]byte, error) {
-	quotas, err := rules.ParseQuotas(*s.quotas)
-	switch {
-	case err != nil:
-		return nil, cli.UsageError(fmt.Errorf("--quota: %w", err))
-	case *s.name == rules.APIServer && len(quotas) == 0:
-		return nil, cli.UsageError(errors.New("--quota is required, because the API server does not report the quota of etcd: use your provider's limit, or 2GiB, etcd's default, if it is unknown"))
-	case *s.name != rules.APIServer && len(quotas) > 0:
-		return nil, cli.UsageError(fmt.Errorf("--quota is only for the rule set apiserver: %s reads the quota from metrics", *s.name))
+// options combines the flags with the configuration.
+func (f ruleFlags) options(c *config.File) (rules.Options, error) {
+	quotas, err := rules.ParseQuotas(*f.quotas)
+	if err != nil {
+		return rules.Options{}, cli.UsageError(fmt.Errorf("--quota: %w", err))
 	}
 
-	text, err := format(*s.name, rules.Links{Runbooks: *s.runbooks, Dashboards: *s.grafana})
-	if err != nil || len(quotas) == 0 {
-		return text, err
+	o := rules.Options{Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas}
+	if u := c.ExternalURL(); u != nil {
+		o.StatusPage = u.String()
 	}
-	return quotas.Apply(text)
+	return o, nil
+}
+
+// ruleSetVerb completes a command that prints one rule set in a format.
+func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) verb {
+	flags, s := addRuleFlags(cmd, runbooks), addSiteSettings(cmd, "prometheus", "api.external_url")
+	name := cmd.Arg("NAME", "Rule set: exporter uses the metrics of etcd-monitor, native uses only etcd's own metrics, "+
+		"apiserver only those of Kubernetes' API server.").Default(rules.Exporter).Enum(rules.Names...)
+
+	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
+		s.Warn(stderr, cli.NoEffect{
+			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it is for the rule set native",
+		})
+		c, err := s.use(ctx, stderr, "prometheus")
+		if err != nil {
+			return nil, err
+		}
+
+		o, err := flags.options(c)
+		switch {
+		case err != nil:
+			return nil, err
+		case *name == rules.APIServer && len(o.Quotas) == 0:
+			return nil, cli.UsageError(errors.New("--quota is required, because the API server does not report the quota of etcd: " +
+				"use your provider's limit, or 2GiB, etcd's default, if it is unknown"))
+		case *name != rules.APIServer && len(o.Quotas) > 0:
+			return nil, cli.UsageError(fmt.Errorf("--quota is only for the rule set apiserver: %s reads the quota from metrics", *name))
+		}
+		return format(*name, o)
+	})
 }
 
 func addRenderRules(render *kingpin.CmdClause, runbooks *string) verb {
-	cmd := render.Command("rules", "Print the alerting rules for Prometheus.")
-	set := addRuleSet(cmd, runbooks)
-	return printVerb(cmd, func() ([]byte, error) { return set.render(rules.Rules) })
+	return ruleSetVerb(render.Command("rules", "Print the alerting rules for Prometheus."), runbooks, rules.Render)
 }
 
 func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) verb {
 	cmd := render.Command("prometheusrule", "Print the alerting rules as a PrometheusRule object for the Prometheus Operator.")
-	set := addRuleSet(cmd, runbooks)
 	m := rules.Manifest{Labels: map[string]string{}}
 	cmd.Flag("name", "Name of the object.").NoEnvar().StringVar(&m.Name)
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
 	cmd.Flag("label", "Label of the object, such as release=kube-prometheus, which Prometheus uses to select rules. "+
 		"Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
-	return printVerb(cmd, func() ([]byte, error) {
-		return set.render(func(name string, l rules.Links) ([]byte, error) { return rules.PrometheusRule(name, l, m) })
-	})
+	return ruleSetVerb(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
 }
 
 func addRenderTemplates(render *kingpin.CmdClause) verb {
 	cmd := render.Command("templates", "Print the notification templates for Alertmanager.")
-	return printVerb(cmd, func() (text []byte, err error) {
-		all, err := rules.Templates()
+	s := addSiteSettings(cmd, "prometheus.cluster_label")
+	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) (text []byte, err error) {
+		c, err := s.use(ctx, stderr, "prometheus")
+		if err != nil {
+			return nil, err
+		}
+		all, err := rules.RenderTemplates(c.Prometheus())
 		if err != nil {
 			return nil, err
 		}
@@ -88,7 +111,7 @@ func addRenderTemplates(render *kingpin.CmdClause) verb {
 func addRenderRunbook(render *kingpin.CmdClause) verb {
 	cmd := render.Command("runbook", "Print the runbook of an alert. Without a name, list all runbooks.")
 	name := cmd.Arg("ALERT", "Name of the alert, such as EtcdQuorumLost, or README for what the commands of all runbooks need.").String()
-	return printVerb(cmd, func() ([]byte, error) {
+	return printVerb(cmd, func(context.Context, io.Writer) ([]byte, error) {
 		switch *name {
 		case "":
 			return []byte(strings.Join(docs.Runbooks(), "\n") + "\n"), nil

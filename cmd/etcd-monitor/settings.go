@@ -23,18 +23,23 @@ type settings struct {
 	flags []*cli.KeyFlag
 	// collectors returns which collectors are on; nil for commands that have none.
 	collectors func() map[string]bool
+	// offline says that the command needs no etcd, so a wrong variable for one must not stop it.
+	offline bool
 }
 
-// addSettings adds --config.file and the flags of all configuration keys to a command or, if
-// sections are given, only the flags of the keys in these sections.
+// labelKeys are the keys that say how a site labels series and alerts.
+var labelKeys = []string{"prometheus.cluster_label", "prometheus.keep_labels"}
+
+// addSettings adds --config.file to a command, and the flags of these sections or keys. Without any, it
+// adds those of all keys that a running exporter uses.
 func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	s := &settings{}
 	s.Record(cmd)
 	cmd.Flag("config.file", "Configuration file. Flags and ETCD_MONITOR_* variables override its settings.").
 		PlaceHolder("FILE").StringVar(&s.file)
 	for _, k := range config.Flags() {
-		within := func(section string) bool { return strings.HasPrefix(k.Key, section+".") }
-		if len(sections) > 0 && !slices.ContainsFunc(sections, within) {
+		within := func(section string) bool { return strings.HasPrefix(k.Key+".", section+".") }
+		if !slices.ContainsFunc(sections, within) && (len(sections) > 0 || within("prometheus.native_limits")) {
 			continue
 		}
 		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.Switch}}
@@ -56,10 +61,28 @@ func (s *settings) load(ctx context.Context, with cli.Loader) (*config.File, []c
 			o.Flags[f.Name] = f.Text
 		}
 	}
+	if s.offline && s.file == "" {
+		o.LookupEnv = s.ownVariable
+	}
 	if s.collectors != nil {
 		o.Collectors = s.collectors()
 	}
 	return cli.LoadConfig(ctx, with, s.file, o)
+}
+
+// addSiteSettings is addSettings for a command that only prints a bundled file for a site.
+func addSiteSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
+	s := addSettings(cmd, sections...)
+	s.offline = true
+	return s
+}
+
+// ownVariable looks up a variable if it belongs to one of the command's flags.
+func (s *settings) ownVariable(name string) (string, bool) {
+	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.Variable == name }) {
+		return "", false
+	}
+	return os.LookupEnv(name)
 }
 
 // clusterSections are the sections that say which clusters there are.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"io"
 	"regexp"
 	"runtime/debug"
 	"strings"
@@ -13,7 +15,9 @@ import (
 
 func addVersion(app *kingpin.Application) verb {
 	cmd := app.Command("version", "Print the version.")
-	return printVerb(cmd, func() ([]byte, error) { return []byte(version.Print("etcd-monitor") + "\n"), nil })
+	return printVerb(cmd, func(context.Context, io.Writer) ([]byte, error) {
+		return []byte(version.Print("etcd-monitor") + "\n"), nil
+	})
 }
 
 // untagged matches the version of a module at a commit without a tag, which ends with the

@@ -91,6 +91,8 @@ var flagGroups = []struct {
 	{title: "Monitoring", keys: []string{"monitoring."}},
 	{title: "Collectors", names: []string{"collector."}},
 	{title: "Alerting thresholds", keys: []string{"monitoring.thresholds."}},
+	{title: "Your Prometheus", keys: []string{"prometheus."}},
+	{title: "Limits of the native rules", keys: []string{"prometheus.native_limits."}},
 	{title: "Configured benchmarks", keys: []string{"benchmark."}, names: []string{"run-benchmark"}},
 	{title: "Global flags", names: []string{"help", "version"}},
 }

@@ -226,8 +226,8 @@ func emailAddress(v any) error {
 
 var labelForm = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
-// reservedLabels are the labels that service discovery sets itself.
-var reservedLabels = map[string]bool{"cluster": true, "member": true, "member_id": true, "instance": true, "job": true, "via": true}
+// reservedLabels are the labels that service discovery sets itself, beside that for the cluster.
+var reservedLabels = map[string]bool{"member": true, "member_id": true, "instance": true, "job": true, "via": true}
 
 // labelPairs checks Prometheus labels.
 func labelPairs(v any) error {

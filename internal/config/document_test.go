@@ -113,6 +113,7 @@ var chapters = []struct{ title, prefix, text string }{
 	{"HTTP", "api", ""},
 	{"Monitoring", "monitoring", ""},
 	{"Logging", "logging", ""},
+	{"Your Prometheus", "prometheus", ""},
 	{"Alerts", "alert", ""},
 	{"Benchmarks", "benchmark", ""},
 	{"Maintenance", "maintenance", "See [operations](operations.md)."},

@@ -75,6 +75,8 @@ func buildKeys() []*key {
 	add("", authKeys)
 	add("", serveKeys)
 	add("monitoring.thresholds.", withExportNeeds(thresholdKeys()))
+	add("", prometheusKeys)
+	add(nativeLimits+".", nativeLimitKeys())
 	add("", alertKeys)
 	add("", benchmarkKeys)
 	add("", maintenanceKeys)
@@ -131,11 +133,12 @@ func buildIndex(all []*key) map[string]*key {
 
 // Flag is a setting that can be given on the command line.
 type Flag struct {
-	Name    string // without dashes
-	Key     string // in the file
-	Default string
-	Help    string
-	Switch  bool // a boolean without a value: --name, --no-name
+	Name     string // without dashes
+	Key      string // in the file
+	Variable string // of the environment
+	Default  string
+	Help     string
+	Switch   bool // a boolean without a value: --name, --no-name
 }
 
 // Flags lists the flags that correspond to configuration keys, in documentation order.
@@ -144,7 +147,7 @@ func Flags() []Flag {
 	for _, k := range keys {
 		if k.flag != "" {
 			all = append(all, Flag{
-				Name: k.flag, Key: k.path, Default: k.def,
+				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def,
 				Help: k.help(), Switch: k.kind == kindBool,
 			})
 		}

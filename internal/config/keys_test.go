@@ -36,6 +36,10 @@ var samples = map[string]sample{
 	"thresholds.keys_fall_ratio":         {"0.05 | 1", "0 | -0.1 | .nan | .inf", "is no"},
 	"thresholds.db_quota_ratio_critical": {"0.8 | 1", "0 | -0.1 | .nan | .inf", "is no"},
 
+	"prometheus.cluster_label": {"etcd_cluster | namespace", "'' | a-b | __a | job | member | inf", "label"},
+	"prometheus.keep_labels":   {"[] | [team, namespace]", "[a.b] | [le] | [cluster] | [a, a]", ""},
+	"prometheus.etcd_selector": {`'' | job="etcd" | '{a=~"b.*", c!=""}'`, `etcd | job=etcd | a=~"(" | __name__="up"`, ""},
+
 	"maintenance.defragment.min_quota_share": {"0 | 1", "1.5 | -1", "is not between 0 and 1"},
 	"maintenance.defragment.hours":           {"'' | 22:00-05:30 | '00:00-06:00'", "22-6 | 25:00-01:00 | 01:00-01:00", ""},
 	"maintenance.defragment.pause":           {"0s | 1h", "-1s | 61m", "than"},
@@ -165,7 +169,7 @@ var samples = map[string]sample{
 func sampleOf(t *testing.T, k *key) sample {
 	t.Helper()
 	path := strings.TrimPrefix(strings.TrimPrefix(k.path, "etcd."), "clusters[].")
-	path = strings.TrimPrefix(path, "monitoring.")
+	path = strings.Replace(strings.TrimPrefix(path, "monitoring."), nativeLimits, "thresholds", 1)
 	if !strings.HasPrefix(path, "thresholds.") && strings.HasPrefix(k.path, "monitoring.") {
 		path = k.path
 	}

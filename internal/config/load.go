@@ -54,6 +54,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	}
 
 	d.crossCheck(f.clusters)
+	d.checkPrometheus(f.clusters)
 	d.checkAlerts()
 	d.checkPlaceholders()
 	d.checkGatewayFiles()

@@ -16,7 +16,7 @@ var layers = []struct {
 	packages []string
 }{
 	{"text", []string{"internal/textfile"}},
-	{"formats", []string{"internal/wire", "internal/markdown", "internal/etcdlog"}},
+	{"formats", []string{"internal/wire", "internal/markdown", "internal/etcdlog", "internal/promql"}},
 	{"basics", []string{
 		"docs", "internal/kubernetes", "internal/background", "internal/cluster", "internal/compress", "internal/config", "internal/disk", "internal/logging", "internal/webclient", "api/etcd/v1alpha1",
 	}},
@@ -96,6 +96,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/common", packages: "internal/pushgateway rules internal/api internal/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
+	{library: "github.com/prometheus/prometheus", packages: "internal/promql", instead: "internal/promql"},
 	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/httpserver cmd/etcd-monitor", instead: "internal/httpserver"},
 	{library: "github.com/prometheus/alertmanager", packages: "rules", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/alert", instead: "internal/alert"},

@@ -1,0 +1,161 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+)
+
+// prometheusKeys describe the Prometheus that we stand in. The exporter and all that is rendered follow them.
+var prometheusKeys = []key{
+	{path: "prometheus", kind: kindSection, doc: "How your Prometheus labels things. Metrics, rules, routes and dashboards " +
+		"all follow this section. See [Your labels](alerting.md#your-labels)."},
+	{
+		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: freeLabel, flag: "prometheus.cluster-label", atStart: true,
+		doc: "Label that names the etcd cluster. Choose another, such as `etcd_cluster`, if `cluster` already names the site.",
+	},
+	{
+		path: "prometheus.keep_labels", kind: kindList, check: each(freeLabel), flag: "prometheus.keep-labels", atStart: true,
+		doc: "Labels that every alert and recorded series keeps, such as `team`. They come from the targets, or from the `labels` of a cluster.",
+	},
+	{
+		path: "prometheus.etcd_selector", kind: kindText, check: selector, flag: "prometheus.etcd-selector", atStart: true,
+		doc: "Matchers that select etcd's own targets for the native rules and dashboard, such as `job=\"kube-etcd\"`. " +
+			"By default, every target with etcd's metrics counts.",
+	},
+	{path: nativeLimits, kind: kindSection, doc: "Limits of the native rules, which cannot read the exporter's thresholds. " +
+		"They are written into the rules when those are rendered."},
+}
+
+const nativeLimits = "prometheus.native_limits"
+
+// The limits that only the native rules have. The others are named like thresholds.
+const (
+	LimitPeerRoundTrip   = "peer_round_trip_p99_seconds"
+	LimitRequestDuration = "request_p99_seconds"
+	LimitLeasesPerHour   = "leases_per_hour"
+)
+
+// nativeLimitSpecs lists the limits of the native rules. Their names are their keys.
+var nativeLimitSpecs = append(
+	specsOf(ThresholdMaxLeaderChangesPerHour, ThresholdMaxPendingProposals, ThresholdDBQuotaRatioWarning,
+		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
+		ThresholdWatchers, ThresholdKeysFallRatio, ThresholdKeysFallMin),
+	thresholdSpec{
+		Threshold: Threshold{Name: LimitLeasesPerHour, Value: 100_000}, kind: kindNumber, def: "100000", check: positive,
+		doc: "Maximum growth of the number of leases within an hour.",
+	},
+	thresholdSpec{
+		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: positive,
+		doc: "Maximum 99th percentile round-trip time between members.",
+	},
+	thresholdSpec{
+		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: positive,
+		doc: "Maximum 99th percentile latency of requests.",
+	},
+)
+
+func specsOf(names ...string) []thresholdSpec {
+	return slices.DeleteFunc(slices.Clone(thresholdSpecs), func(s thresholdSpec) bool { return !slices.Contains(names, s.Name) })
+}
+
+func nativeLimitKeys() []key {
+	return mapped(nativeLimitSpecs, func(s thresholdSpec) key {
+		flag := "native-limit." + strings.ReplaceAll(s.Name, "_", "-")
+		return key{path: s.Name, kind: s.kind, def: s.def, check: s.check, flag: flag, doc: s.doc}
+	})
+}
+
+// NativeLimits lists the limits of the native rules, with their defaults.
+func NativeLimits() []Threshold {
+	return mapped(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
+}
+
+// Prometheus returns how the site labels etcd's series.
+func (f *File) Prometheus() promql.Site {
+	d := f.c.doc
+	site := promql.Site{
+		ClusterLabel: get[string](d, "prometheus.cluster_label"),
+		Keep:         slices.Clone(get[[]string](d, "prometheus.keep_labels")),
+		Limits:       map[string]float64{},
+	}
+	site.Selector, _ = promql.ParseSelector(get[string](d, "prometheus.etcd_selector")) // Load has checked it.
+
+	for _, label := range site.Keep {
+		if slices.ContainsFunc(f.c.clusters, func(c Cluster) bool { return c.Labels[label] != "" }) {
+			site.OfClusters = append(site.OfClusters, label)
+		}
+	}
+	for _, s := range nativeLimitSpecs {
+		if value := number(d.settings[nativeLimits+"."+s.Name].value); value != s.Value {
+			site.Limits[s.Name] = value
+		}
+	}
+	return site
+}
+
+// TakenLabels are those to which our metrics, rules or their input give a meaning of their own. A join
+// on one of them would match nothing, and disarm its alert.
+var TakenLabels = strings.Fields(`
+	alarm alarm_type alertname alertstate benchmark bucket cause cluster_id code collector dry_run either endpoint
+	exported_cluster exported_endpoint exported_service file group grpc_code grpc_method grpc_service grpc_type host
+	instance job kind le member member_id method missing name op operation origin peer pod policy quantile reason
+	Remote resource result rpc scope server_id server_version service severity slo source storage storage_cluster_id
+	storage_version subject subresource success To type verb version via`)
+
+// freeLabel checks the name of a label that a site wants in all queries.
+func freeLabel(v any) error {
+	switch name := v.(string); {
+	case !labelForm.MatchString(name) || strings.HasPrefix(name, "__"):
+		return fmt.Errorf("%s is not a valid label name", Quote(name))
+	case slices.Contains(TakenLabels, name):
+		return fmt.Errorf("the label %s has a meaning of its own in metrics or rules: copy yours to another name with relabel_configs", name)
+	}
+	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {
+		return errors.New("is a word of PromQL, and cannot be a label in queries")
+	}
+	return nil
+}
+
+func selector(v any) error {
+	_, err := promql.ParseSelector(v.(string))
+	return err
+}
+
+// checkPrometheus checks the keys of the section against each other, and against the labels of clusters.
+func (d *document) checkPrometheus(clusters []Cluster) {
+	if d.hasProblem("prometheus") {
+		return
+	}
+
+	const kept = "prometheus.keep_labels"
+	label, keep := get[string](d, "prometheus.cluster_label"), get[[]string](d, kept)
+	for i, name := range keep {
+		switch {
+		case name == label:
+			d.fail(d.settings[kept].item(i), kept, "%s names the etcd cluster: to keep your own label of that name, "+
+				"set prometheus.cluster_label to another", name)
+		case slices.Contains(keep[:i], name):
+			d.fail(d.settings[kept].item(i), kept, "%s is in the list twice", name)
+		}
+	}
+
+	for i, path := range d.clusterPaths() {
+		if _, has := clusters[i].Labels[label]; has {
+			d.fail(d.settings[path+".labels"].origin, path+".labels", "%s is reserved: this label names the etcd cluster", Quote(label))
+		}
+	}
+
+	for _, pair := range orderedThresholds {
+		low, high := d.settings[nativeLimits+"."+pair[0]].value, d.settings[nativeLimits+"."+pair[1]].value
+		if low != nil && number(low) > number(high) {
+			d.fault(nativeLimits, fault{
+				key: pair[0], format: show(low) + " is above %s: " + show(high),
+				other: pair[1], reverse: show(high) + " is below %s: " + show(low),
+			})
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package promql
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/promql/parser"
+)
+
+// placeholder matches what others fill in before a query runs: Grafana's durations, and printf's %q.
+var placeholder = regexp.MustCompile(`\$__(rate_interval|interval|range)\b|%q`)
+
+// masked returns a query with a valid value for each placeholder. All positions stay the same.
+func masked(query string) string {
+	return placeholder.ReplaceAllStringFunc(query, func(found string) string {
+		if found == "%q" {
+			return `""`
+		}
+		return fmt.Sprintf("%-*s", len(found), "5m")
+	})
+}
+
+// parseQuery parses the query of a rule, an annotation or a dashboard.
+func parseQuery(query string) (parser.Expr, error) {
+	expr, err := parser.NewParser(parser.Options{}).ParseExpr(masked(query))
+	if err != nil {
+		return nil, fmt.Errorf("query %q: %w", query, err)
+	}
+	return expr, nil
+}
+
+// walk calls visit for each node of an expression.
+func walk(node parser.Node, visit func(parser.Node)) {
+	visit(node)
+	for _, child := range parser.Children(node) {
+		walk(child, visit)
+	}
+}
+
+// Metrics returns the names of the metrics and recorded series that a query reads, sorted.
+func Metrics(query string) ([]string, error) {
+	expr, err := parseQuery(query)
+	if err != nil {
+		return nil, err
+	}
+
+	var names []string
+	walk(expr, func(node parser.Node) {
+		if selector, ok := node.(*parser.VectorSelector); ok {
+			names = append(names, selector.Name)
+		}
+	})
+	if slices.Contains(names, "") {
+		return nil, fmt.Errorf("query %q: a selector names no metric, so no filter could keep its series", query)
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// ParseSelector reads matchers such as job="etcd", with or without braces, and returns them without.
+func ParseSelector(text string) (string, error) {
+	text = strings.TrimSpace(text)
+	if !strings.HasPrefix(text, "{") {
+		text = "{" + text + "}"
+	}
+	matchers, err := parser.NewParser(parser.Options{}).ParseMetricSelector(text)
+	if err != nil {
+		return "", fmt.Errorf(`is not a list of matchers like job="etcd": %w`, err)
+	}
+
+	var list []string
+	for _, m := range matchers {
+		if m.Name == "__name__" {
+			return "", errors.New("must select targets, and cannot name a metric")
+		}
+		list = append(list, m.String())
+	}
+	return strings.Join(list, ","), nil
+}

@@ -1,0 +1,156 @@
+package promql
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template/parse"
+)
+
+// ruleVariables declares what Prometheus declares before the template of an annotation.
+const ruleVariables = "{{ $labels := 0 }}{{ $externalLabels := 0 }}{{ $externalURL := 0 }}{{ $value := 0 }}"
+
+// TemplateForm returns the form of an annotation or of a template for Alertmanager, with the queries in it.
+func TemplateForm(text string) (string, error) {
+	f, err := readTemplate(text)
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimPrefix(f.apply(f.text), ruleVariables), nil
+}
+
+// TemplateQueries returns the queries that an annotation runs.
+func TemplateQueries(text string) ([]string, error) {
+	f, err := readTemplate(text)
+	if err != nil {
+		return nil, err
+	}
+	return f.queries, nil
+}
+
+type templateForm struct {
+	edits
+
+	text    string
+	queries []string
+	err     error
+}
+
+func readTemplate(text string) (*templateForm, error) {
+	f := &templateForm{text: ruleVariables + text}
+	top, trees := parse.New("template"), map[string]*parse.Tree{}
+	top.Mode = parse.SkipFuncCheck
+	if _, err := top.Parse(f.text, "", "", trees); err != nil {
+		return nil, err
+	}
+
+	for _, tree := range trees {
+		f.visit(tree.Root)
+	}
+	return f, f.err
+}
+
+func (f *templateForm) visit(nodes ...parse.Node) {
+	for _, node := range nodes {
+		switch node := node.(type) {
+		case *parse.ListNode:
+			if node != nil {
+				f.visit(node.Nodes...)
+			}
+		case *parse.ActionNode:
+			f.visit(node.Pipe)
+		case *parse.TemplateNode:
+			f.visit(node.Pipe)
+		case *parse.IfNode:
+			f.visit(node.Pipe, node.List, node.ElseList)
+		case *parse.RangeNode:
+			f.visit(node.Pipe, node.List, node.ElseList)
+		case *parse.WithNode:
+			f.visit(node.Pipe, node.List, node.ElseList)
+		case *parse.PipeNode:
+			f.pipe(node)
+		case *parse.ChainNode:
+			f.visit(node.Node)
+			f.field(node, node.Field)
+		case *parse.FieldNode:
+			f.field(node, node.Ident)
+		case *parse.VariableNode:
+			f.field(node, node.Ident)
+		case *parse.StringNode:
+			if node.Text == Cluster {
+				f.replace(int(node.Pos)+1, Cluster, ClusterSlot)
+			}
+		}
+	}
+}
+
+func (f *templateForm) field(node parse.Node, names []string) {
+	if names[len(names)-1] == Cluster {
+		f.replace(f.clusterIn(node), Cluster, ClusterSlot)
+	}
+}
+
+// clusterIn returns where the last name of a field such as .Labels.cluster begins. The parser gives
+// only the position of one of the dots.
+func (f *templateForm) clusterIn(node parse.Node) int {
+	at := int(node.Position())
+	return at + strings.Index(f.text[at:], "."+Cluster) + 1
+}
+
+func (f *templateForm) pipe(pipe *parse.PipeNode) {
+	if pipe == nil {
+		return
+	}
+	for i, command := range pipe.Cmds {
+		f.visit(command.Args...)
+		if command.Args[0].String() != "query" {
+			continue
+		}
+
+		source := command
+		if i > 0 {
+			source = pipe.Cmds[i-1]
+		}
+		if err := f.query(source); err != nil {
+			f.err = errors.Join(f.err, fmt.Errorf("%s: %w", pipe, err))
+		}
+	}
+}
+
+// query handles the command that has the text of a query. Wherever printf selects the alert's cluster,
+// it selects the alert's kept labels too.
+func (f *templateForm) query(command *parse.CommandNode) error {
+	var text *parse.StringNode
+	if len(command.Args) > 1 && slices.Contains([]string{"query", "printf"}, command.Args[0].String()) {
+		text, _ = command.Args[1].(*parse.StringNode)
+	}
+	if text == nil {
+		return errors.New("a query must be a string, or come straight from printf")
+	}
+	f.queries = append(f.queries, text.Text)
+
+	const pin = ",LABEL=%q"
+	form, err := QueryForm(text.Text, Options{Pin: pin})
+	if err != nil {
+		return err
+	}
+	if text.Quoted[0] == '`' {
+		f.replace(int(text.Pos)+1, text.Text, form)
+	} else {
+		f.replace(int(text.Pos), text.Quoted, strconv.Quote(form))
+	}
+
+	// Each verb takes one argument, so the text before a pin tells which argument it follows.
+	values, before := command.Args[2:], strings.Split(form, KeepSlot(pin))
+	verbs := 0
+	for _, part := range before[:len(before)-1] {
+		verbs += strings.Count(part, "%q")
+		if !strings.HasSuffix(part, "%q") || verbs > len(values) || values[verbs-1].String() != "$labels."+Cluster {
+			return errors.New("a matcher on the cluster must take its value from $labels.cluster")
+		}
+		f.insert(f.clusterIn(values[verbs-1])+len(Cluster), KeepSlot(" $labels.LABEL"))
+	}
+	return nil
+}
