@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -130,6 +131,8 @@ type deadline struct {
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 	limit  time.Duration
+
+	sending sync.Mutex // guards the body of the request
 }
 
 // reason returns why the request has failed with err.
@@ -140,7 +143,12 @@ func (d *deadline) reason(err error) error {
 	return broken(err)
 }
 
+// end gives the body of the request back to the client, which rewinds or refills it for the next request.
+// The transport may go on reading after it has returned, as the documentation of [http.RoundTripper] says.
 func (d *deadline) end() {
+	d.sending.Lock()
+	defer d.sending.Unlock()
+
 	d.timer.Stop()
 	d.cancel(nil)
 }
@@ -153,6 +161,12 @@ type requestBody struct {
 }
 
 func (s requestBody) Read(p []byte) (int, error) {
+	s.deadline.sending.Lock()
+	defer s.deadline.sending.Unlock()
+	if err := context.Cause(s.deadline.ctx); err != nil {
+		return 0, err
+	}
+
 	s.deadline.timer.Reset(s.deadline.limit)
 	return s.ReadCloser.Read(p)
 }
