@@ -92,9 +92,7 @@ func TestPage(t *testing.T) {
 	b.size(390, 844)
 	b.open(charts)
 	b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
-	if wide := eval[int](b, "document.documentElement.scrollWidth"); wide > 390 {
-		t.Errorf("on a phone the page is %d pixels wide", wide)
-	}
+	b.fits(390)
 	b.accessible("a phone in the dark")
 	b.picture("page-phone", 844)
 
@@ -172,6 +170,22 @@ func (b *browser) light() {
 	b.t.Logf("%.0f kB, first paint after %.0f ms", loaded.Bytes/1000, loaded.Paint)
 	if loaded.Bytes > 150_000 || loaded.Bytes == 0 {
 		b.t.Errorf("the page takes %.0f bytes, want at most 150000", loaded.Bytes)
+	}
+}
+
+// fits checks that the page needs no scrolling to the side, even with a long word in each text. A
+// command with its endpoints is such a word, but the page shows one only in some states.
+func (b *browser) fits(width int) {
+	b.t.Helper()
+	wide := eval[int](b, `(() => {
+		const texts = [...document.querySelectorAll('main :is(h1, h3, p, li > span)')]
+		const words = texts.map(text => text.appendChild(document.createTextNode('m'.repeat(100))))
+		const wide = document.documentElement.scrollWidth
+		words.forEach(word => word.remove())
+		return wide
+	})()`)
+	if wide > width {
+		b.t.Errorf("on a screen of %d pixels, the page is %d pixels wide", width, wide)
 	}
 }
 
