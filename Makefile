@@ -156,9 +156,8 @@ generate: ## generate dashboards/*.json from tools/dashboards, and their copies 
 	$(GO) run ./tools/dashboards
 	$(GO) test ./deploy -run '^TestChartHoldsWhatIsShipped$$' -update
 
-pictures: PAGES = TestPage|TestFleetPage|TestDashboardPictures
 pictures page-pictures: tools ## create docs/*.png, or only those of pages, from an hour of real data (needs chromium)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^($(or $(PAGES),TestPage|TestFleetPage))$$' ./internal/app
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/app
 
 golden: ## rewrite golden files and generated documents; read the diff
 	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \

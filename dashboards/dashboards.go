@@ -53,8 +53,15 @@ const RunbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/d
 // is fs.ErrNotExist if there is no dashboard with that name.
 func JSON(name, runbooks string) ([]byte, error) {
 	text, err := files.ReadFile(name + ".json")
-	if err != nil || runbooks == "" {
-		return text, err
+	if err != nil {
+		return nil, err
+	}
+	return withRunbooks(text, runbooks)
+}
+
+func withRunbooks(text []byte, runbooks string) ([]byte, error) {
+	if runbooks == "" {
+		return text, nil
 	}
 	quoted, err := json.Marshal(strings.TrimSuffix(runbooks, "/") + "/")
 	if err != nil {

@@ -68,7 +68,7 @@ func loadKnown(t *testing.T) known {
 	}
 	apiServer := text(t, "../rules/etcd-apiserver.rules.yml")
 	for _, m := range regexp.MustCompile(`record: (\S+)`).FindAllStringSubmatch(apiServer, -1) {
-		k.metrics[m[1]] = metric{kind: "gauge", labels: words("cluster")}
+		k.metrics[m[1]] = metric{kind: "gauge", labels: words("cluster job")}
 	}
 	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(
 		text(t, "../rules/etcd-monitor.rules.yml")+text(t, "../rules/etcd-native.rules.yml")+apiServer, -1) {

@@ -104,6 +104,9 @@ var queryRules = []rule{
 		return ""
 	}), query(`etcd_monitor_cluster_up{cluster=~"$cluster",member=~"$member"}`)},
 	{"queries select the chosen clusters, without a fixed job, instance or cluster", eachSelector(func(_ known, s selector) string {
+		if s.matchers == `cluster="",job=~"$cluster"` {
+			return "" // The job stands in for a missing cluster.
+		}
 		if !strings.Contains(s.matchers, `cluster=~"$cluster`) || regexp.MustCompile(`\b(job|instance|cluster|pod|namespace)!?="`).MatchString(s.matchers) {
 			return s.matchers
 		}

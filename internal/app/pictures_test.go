@@ -8,29 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-// TestDashboardPictures creates docs/dashboard-*.png from the stage, for make pictures. It tests
-// nothing, and takes an hour, so that the charts are full.
-func TestDashboardPictures(t *testing.T) {
-	if !pictured(t) {
-		t.Skip("make pictures runs it")
-	}
-	const name = "prod-eu"
-	s := newStage(t, 10*time.Second, [3]string{name, "staging", "edge"}, "etcd-a", "etcd-b", "etcd-c", "etcd-d")
-	letPass(t, 40*time.Minute)
-	s.fault()
-	letPass(t, 20*time.Minute)
-	leader, err := s.prod.WaitLeader(t.Context())
-	etcdtest.OK(t, err)
-	draw := suite.Command(t, "go", "run", "../../tools/pictures", "-prometheus", s.prometheus.url,
-		"-scrape", s.scrape.String(), "-last", "1h", "-out", os.Getenv("ETCD_MONITOR_PICTURES"), "-var", "cluster:cluster="+name,
-		"-var", "member:cluster="+name, "-var", "member:member="+s.prod.Member(leader).Name(), "-var", "native:cluster=kube-etcd")
-	if text, err := draw.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-}
 
 // pictured reports whether the tests run for make pictures. Then they wait for each other's hour.
 func pictured(t *testing.T) bool {

@@ -172,7 +172,7 @@ func (f *queryForm) limit(expr parser.Expr, name string, usual float64) int {
 		}
 		if number, ok := comparison.RHS.(*parser.NumberLiteral); ok && number.Val == usual {
 			text := f.text[number.PosRange.Start:number.PosRange.End]
-			f.replace(int(number.PosRange.Start), text, limitSlot(name, text))
+			f.replace(int(number.PosRange.Start), text, LimitSlot(name, text))
 			found++
 		}
 	})

@@ -52,8 +52,8 @@ func selectorSlot(text string) string { return "«selector:" + text + "»" }
 // guessSlot stands for the selector, or without one for the text.
 func guessSlot(text string) string { return "«guess:" + text + "»" }
 
-// limitSlot stands for the value of a limit, or for the text if it is not set.
-func limitSlot(name, text string) string { return "«limit:" + name + "=" + text + "»" }
+// LimitSlot stands for the value of a limit, or for the text if it is not set.
+func LimitSlot(name, text string) string { return "«limit:" + name + "=" + text + "»" }
 
 var slot = regexp.MustCompile(`«(\w+):([^»]*)»`)
 

@@ -50,7 +50,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle"}},
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident"}},
 	{"shared by test programs", []string{"tools/local"}},
-	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/pictures", "tools/mutate", "tools/testrun"}},
+	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards"}},
 	{"installation", []string{"deploy"}},              // tests only
 	{"the repository", []string{"internal/repotest"}}, // tests only

@@ -5,7 +5,7 @@ package main
 // the disk, the network or the load.
 func cluster() *dashboard {
 	d := newDashboard("cluster", "etcd / Cluster", "The state of one or more clusters: whether they work, who leads, which member has a problem, and whether it is the disk, the network or the load.")
-	d.choose("cluster", "Cluster", "label_values(etcd_monitor_cluster_up, cluster)", ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
 	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`, ".+")
 	d.marks(leaderChanged, membershipChanged, defragmented)
 	d.row("Health", append(vitals(), memberStates(), memberTable(), unreachable(), ourFiring().size(12, 6))...)

@@ -4,7 +4,7 @@ package main
 // a problem.
 func fleet() *dashboard {
 	d := newDashboard("fleet", "etcd / Fleet", "All clusters that etcd-monitor monitors, and which of them have a problem. Click a cluster to open its dashboard.")
-	d.choose("cluster", "Cluster", "label_values(etcd_monitor_cluster_up, cluster)", ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
 	d.marks(leaderChanged, membershipChanged)
 	d.row("Clusters", append(fleetCounts(), fleetTable(), ourFiring().size(24, 6))...)
 	d.row("Trends", fleetLines()...)

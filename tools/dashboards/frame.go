@@ -31,6 +31,16 @@ func (d *dashboard) choose(name, label, query, all string) {
 	})
 }
 
+// clustersOf lists the clusters that have a metric. A site's kept labels are added beside the matcher.
+func clustersOf(metric string) string { return "label_values(" + metric + `{cluster!=""}, cluster)` }
+
+// chooseClusterOrJob adds the variable cluster. As in the alerts that link here, the job serves as the
+// cluster of series without one. selector lacks its last matcher and its brace.
+func (d *dashboard) chooseClusterOrJob(selector string) {
+	seen := func(matcher string) string { return "last_over_time(" + selector + matcher + "}[$__range])" }
+	d.chooseFound("cluster", "Cluster", most("group", perCluster, seen(`cluster!=""`)+" or "+jobAsCluster(seen(`cluster=""`))))
+}
+
 // chooseFound adds a variable with the values that a query finds for the label
 // of the same name.
 func (d *dashboard) chooseFound(name, label, query string) {

@@ -4,7 +4,7 @@ package main
 // (utilization, saturation, errors) and its requests (rate, errors, duration).
 func member() *dashboard {
 	d := newDashboard("member", "etcd / Member", "One or more members: the resources they use, the requests they get, and the watchers, leases and keys they hold.")
-	d.choose("cluster", "Cluster", "label_values(etcd_monitor_cluster_up, cluster)", ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
 	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`, ".+")
 	d.marks(leaderChanged, membershipChanged, defragmented)
 	d.row("State", append([]*panel{memberStates()}, memberNow()...)...)

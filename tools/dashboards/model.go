@@ -143,12 +143,12 @@ type color struct {
 }
 
 type mapping struct {
-	Type    string            `json:"type"`
-	Options map[string]result `json:"options"`
+	Type    string `json:"type"`
+	Options any    `json:"options"`
 }
 
 type result struct {
-	Text  string `json:"text"`
+	Text  string `json:"text,omitempty"`
 	Color string `json:"color"`
 	Index int    `json:"index"`
 }

@@ -8,11 +8,8 @@ func native() *dashboard {
 	// Programs that link etcd's server, such as Loki, export etcd_server_has_leader as 0. Only a
 	// member that runs has an ID.
 	d.choose("job", "Job", "label_values(etcd_server_id, job)", "")
-	// As in the native rules, whose annotations link here, the job serves as the
-	// cluster if there is no label cluster. A selector cannot express that, so the
-	// variable `instance` lists the matching instances.
-	const named, unnamed = `last_over_time(etcd_server_id{job=~"$job",cluster!=""}[$__range])`, `last_over_time(etcd_server_id{job=~"$job",cluster=""}[$__range])`
-	d.chooseFound("cluster", "Cluster", "group by (cluster) ("+named+` or label_replace(`+unnamed+`, "cluster", "$1", "job", "(.*)"))`)
+	d.chooseClusterOrJob(`etcd_server_id{job=~"$job",`)
+	// One selector cannot match the cluster or else the job, so this variable lists the instances that do.
 	d.chooseFound("instance", "Instance", `group by (instance) (last_over_time(etcd_server_id{job=~"$job",cluster=~"$cluster"}[$__range]) or last_over_time(etcd_server_id{job=~"$job",job=~"$cluster",cluster=""}[$__range]))`)
 	d.marks(annotation{
 		Name: "Leader changes", IconColor: "purple", TagKeys: "cluster,job", TitleFormat: "New leader", TextFormat: "{{cluster}} {{job}}",
@@ -77,7 +74,7 @@ func nativeVitals() []*panel {
 			now("{{instance}}", instances.gauge(perInstance, "etcd_server_is_leader")+" == 1")).
 			names().colors("blue").empty("no leader").runbooks("EtcdServerMultipleLeaders").size(4, 4),
 		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count.",
-			now("{{cluster}} {{job}}", most("max", perJob, elections))).decimals(0).colors("green", 3.5, "orange").
+			now("{{cluster}} {{job}}", "round("+most("max", perJob, elections)+")")).colors("orange").words(upTo(3, "green")).
 			runbooks("EtcdServerLeaderFlapping").size(4, 4),
 		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports them, but not after a restart. With etcd-monitor, they are reliable for every version.",
 			now("{{cluster}} {{job}} {{alarm_type}}", instances.gauge("cluster, job, alarm_type", "etcd_debugging_server_alarms")+" > bool 0")).
@@ -146,7 +143,7 @@ func nativeRaft() []*panel {
 			q("{{instance}} committed", instances.rate(perInstance, "etcd_server_proposals_committed_total")),
 			q("{{instance}} failed", instances.rate(perInstance, "etcd_server_proposals_failed_total"))).
 			unit("cps").runbooks("EtcdServerProposalsFailing"),
-		graph("Pending proposals", "Pending writes of clients. Dashed line: 100.", q("{{instance}}", instances.gauge(perInstance, "etcd_server_proposals_pending"))).
+		graph("Pending proposals", "Pending writes of clients. Dashed line: the alert threshold.", q("{{instance}}", instances.gauge(perInstance, "etcd_server_proposals_pending"))).
 			unit("short").fixedLimits(100).runbooks("EtcdServerProposalsPending"),
 		graph("Committed, not yet applied", "Backlog of entries. At 5000, the member rejects proposals. Dashed line: 1000.",
 			q("{{instance}}", unapplied())).
@@ -166,13 +163,13 @@ func nativeRaft() []*panel {
 func nativeDisk() []*panel {
 	size, inUse := instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes"), instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_use_in_bytes")
 	return []*panel{
-		graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Dashed lines: 0.1 s and 0.5 s.",
+		graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Dashed lines: the alert thresholds.",
 			q("{{instance}}", instances.quantile("0.99", perInstance, "etcd_disk_wal_fsync_duration_seconds"))).unit("s").logarithmic().
 			fixedLimits(0.1, 0.5).runbooks("EtcdServerWALFsyncSlow"),
-		graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Dashed line: 0.25 s.",
+		graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Dashed line: the alert threshold.",
 			q("{{instance}}", instances.quantile("0.99", perInstance, "etcd_disk_backend_commit_duration_seconds"))).unit("s").logarithmic().
 			fixedLimits(0.25).runbooks("EtcdServerBackendCommitSlow"),
-		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: 80 % and 95 %.",
+		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			q("{{instance}}", nativeQuotaShare())).unit("percentunit").fixedLimits(0.8, 0.95).
 			runbooks("EtcdServerDatabaseNearQuota").empty("No member has a quota"),
 		graph("Database", "Size of the database file, and the space in use.", q("{{instance}} file", size), q("{{instance}} in use", inUse)).
@@ -195,7 +192,7 @@ func nativeNetwork() []*panel {
 		graph("Peers", "Bytes per second sent to peers, and received from them (below zero).",
 			q("{{instance}} out", peers("etcd_network_peer_sent_bytes_total")),
 			q("{{instance}} in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("A single member has no peers"),
-		graph("Peer round trips, p99", "From each member to each peer. Peers appear with their IDs. Dashed line: 0.15 s.",
+		graph("Peer round trips, p99", "From each member to each peer. Peers appear with their IDs. Dashed line: the alert threshold.",
 			q("{{instance}} to {{To}}", instances.quantile("0.99", "cluster, job, instance, To", "etcd_network_peer_round_trip_time_seconds"))).
 			unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdServerPeerRoundTripSlow").empty("A single member has no peers"),
 	}

@@ -60,6 +60,10 @@ func (s scope) probeQuantile(q, by, op string) string {
 	return s.quantile(q, by, "etcd_monitor_probe_duration_seconds", fmt.Sprintf("op=%q", op))
 }
 
+func jobAsCluster(query string) string {
+	return "label_replace(" + query + `, "cluster", "$1", "job", "(.*)")`
+}
+
 // positive leaves out the results that are 0 or NaN.
 func positive(query string) string { return "(" + query + ") > 0" }
 

@@ -100,6 +100,11 @@ func says(all ...any) []mapping {
 	return []mapping{{"value", options}}
 }
 
+// upTo colours the values up to a limit. A threshold would give the limit itself the colour above it.
+func upTo(limit float64, color string) []mapping {
+	return []mapping{{"range", map[string]any{"from": 0, "to": limit, "result": result{Color: color}}}}
+}
+
 var (
 	quorumWords = says(1, "yes", "green", 0, "LOST", "red", -1, "unknown", "orange")
 	upWords     = says(1, "yes", "green", 0, "NO", "red")

@@ -86,10 +86,7 @@ type Field struct {
 // Mapping replaces values with text.
 type Mapping struct {
 	Type    string
-	Options map[string]struct {
-		Text, Color string
-		Index       int
-	}
+	Options json.RawMessage
 }
 
 // Thresholds colour values from a number on. The first step has no number.
