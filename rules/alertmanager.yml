@@ -96,95 +96,90 @@ route:
 inhibit_rules:
   # If etcd-monitor reports a fault, the same alert from etcd's own metrics is
   # muted.
-  - source_matchers: ['origin = "exporter"']
-    target_matchers: ['origin = "native"']
+  - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"']
     equal: [cluster, kind]
   # Without the exporter, members that are scraped through it look down. The
   # critical alert fires only after five minutes, but the one with severity
   # none mutes immediately. It has the label `cluster`, so the clusters of other
   # exporters are not affected.
-  - source_matchers: ['alertname = "EtcdMonitorDown"']
-    target_matchers: ['via = "proxy"']
+  - source_matchers: ['alertname = "EtcdMonitorDown"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'via = "proxy"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname = "EtcdMonitorDown"']
-    target_matchers: ['alertname = "EtcdClusterNoLongerObserved"']
+  - source_matchers: ['alertname = "EtcdMonitorDown"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdClusterNoLongerObserved"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
 
   # The same alert with a higher severity mutes the lower ones.
-  - source_matchers: ['severity = "critical"', 'alertname =~ "Etcd.+"']
-    target_matchers: ['severity =~ "warning|info"']
+  - source_matchers: ['severity = "critical"', 'alertname =~ "Etcd.+"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['severity =~ "warning|info"', 'origin =~ "exporter|native|apiserver"']
     equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject, storage]
-  - source_matchers: ['severity = "warning"', 'alertname =~ "Etcd.+"']
-    target_matchers: ['severity = "info"']
+  - source_matchers: ['severity = "warning"', 'alertname =~ "Etcd.+"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['severity = "info"', 'origin =~ "exporter|native|apiserver"']
     equal: [alertname, cluster, member, instance, pod, kind, op, peer, endpoint, file, subject, storage]
 
   # A partition that costs the cluster its quorum explains the lost quorum.
-  - source_matchers: ['alertname = "EtcdNetworkPartition"', 'severity = "critical"']
-    target_matchers: ['alertname =~ "EtcdQuorumLost|EtcdServerQuorumLost"']
+  - source_matchers: ['alertname = "EtcdNetworkPartition"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "EtcdQuorumLost|EtcdServerQuorumLost"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
 
   # Without a quorum, all of these fail too.
-  - source_matchers: ['alertname =~ "EtcdQuorumLost|EtcdClusterUnreachable"']
-    target_matchers: ['alertname =~ "EtcdServerQuorumLost|EtcdServerClusterUnreachable"']
+  - source_matchers: ['alertname =~ "EtcdQuorumLost|EtcdClusterUnreachable"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "EtcdServerQuorumLost|EtcdServerClusterUnreachable"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"']
-    target_matchers:
-      - 'alertname =~ "Etcd(Server)?(MemberDown|MemberMissing|MemberNoLeader|NoFaultTolerance|LeaderFlapping|RevisionLag|ApplyLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|HeartbeatSendFailures|PeerRoundTripSlow|SnapshotSendFailing|SlowWatchers)"'
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(MemberDown|MemberMissing|MemberNoLeader|NoFaultTolerance|LeaderFlapping|RevisionLag|ApplyLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|HeartbeatSendFailures|PeerRoundTripSlow|SnapshotSendFailing|SlowWatchers)"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"']
-    target_matchers:
-      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|WALFsyncSlow|BackendCommitSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|GRPCRequestsSlow|MonitorScrapeErrors|MonitorScrapeSlow)"'
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|WALFsyncSlow|BackendCommitSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|GRPCRequestsSlow|MonitorScrapeErrors|MonitorScrapeSlow)"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"']
-    target_matchers: ['alertname = "EtcdNetworkPartition"', 'severity = "warning"']
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdNetworkPartition"', 'severity = "warning"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
 
   # A full database mutes the alerts that warned of it, and those on the
   # failing writes.
-  - source_matchers: ['alertname =~ "EtcdAlarmActive|EtcdServerAlarmActive"', 'alarm = "NOSPACE"']
-    target_matchers:
-      - 'alertname =~ "Etcd(Server)?(DatabaseNearQuota|DatabaseFillingUp|DatabaseFragmented|LatencySLOBurn|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn)"'
+  - source_matchers: ['alertname =~ "EtcdAlarmActive|EtcdServerAlarmActive"', 'alarm = "NOSPACE"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(DatabaseNearQuota|DatabaseFillingUp|DatabaseFragmented|LatencySLOBurn|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn)"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "EtcdDatabaseNearQuota|EtcdServerDatabaseNearQuota"', 'severity = "critical"']
-    target_matchers: ['alertname =~ "EtcdDatabaseFillingUp|EtcdServerDatabaseFillingUp"']
+  - source_matchers: ['alertname =~ "EtcdDatabaseNearQuota|EtcdServerDatabaseNearQuota"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "EtcdDatabaseFillingUp|EtcdServerDatabaseFillingUp"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, member, instance, pod]
   # Both report different data: the alarm comes from etcd, the other from
   # comparing hashes.
-  - source_matchers: ['alertname =~ "EtcdAlarmActive|EtcdServerAlarmActive"', 'alarm = "CORRUPT"']
-    target_matchers: ['alertname = "EtcdDataInconsistent"']
+  - source_matchers: ['alertname =~ "EtcdAlarmActive|EtcdServerAlarmActive"', 'alarm = "CORRUPT"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdDataInconsistent"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
 
   # The API server sees the same faults from outside. Alerts from etcd itself have more
   # detail, but are not about the other databases that an API server may have.
-  - source_matchers: ['alertname =~ "EtcdDatabaseNearQuota|EtcdServerDatabaseNearQuota"']
-    target_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'storage =~ "etcd-0|"']
+  - source_matchers: ['alertname =~ "EtcdDatabaseNearQuota|EtcdServerDatabaseNearQuota"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'storage =~ "etcd-0|"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, severity]
-  - source_matchers: ['alertname =~ "EtcdDatabaseFillingUp|EtcdServerDatabaseFillingUp"']
-    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"', 'storage =~ "etcd-0|"']
+  - source_matchers: ['alertname =~ "EtcdDatabaseFillingUp|EtcdServerDatabaseFillingUp"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"', 'storage =~ "etcd-0|"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|AlarmActive)"']
-    target_matchers: ['alertname =~ "EtcdAPIServerWritesFailing|EtcdAPIServerRequestsSlow"']
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|AlarmActive)"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "EtcdAPIServerWritesFailing|EtcdAPIServerRequestsSlow"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'severity = "critical"']
-    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"']
+  - source_matchers: ['alertname = "EtcdAPIServerDatabaseNearQuota"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdAPIServerDatabaseFillingUp"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, storage]
-  - source_matchers: ['alertname = "EtcdAPIServerWritesFailing"', 'severity = "critical"']
-    target_matchers: ['alertname = "EtcdAPIServerRequestsSlow"']
+  - source_matchers: ['alertname = "EtcdAPIServerWritesFailing"', 'severity = "critical"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdAPIServerRequestsSlow"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster]
-  - source_matchers: ['alertname = "EtcdAPIServerResourceLarge"']
-    target_matchers: ['alertname = "EtcdAPIServerResourceGrowing"']
+  - source_matchers: ['alertname = "EtcdAPIServerResourceLarge"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname = "EtcdAPIServerResourceGrowing"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, resource]
 
   # A member does not respond while it is being defragmented.
-  - source_matchers: ['alertname =~ "EtcdDefragRunning|EtcdServerDefragRunning"']
-    target_matchers:
-      - 'alertname =~ "Etcd(Server)?(MemberDown|ProbeLatencyHigh|WALFsyncSlow|BackendCommitSlow|SlowApplies|SlowReadIndex)"'
+  - source_matchers: ['alertname =~ "EtcdDefragRunning|EtcdServerDefragRunning"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(MemberDown|ProbeLatencyHigh|WALFsyncSlow|BackendCommitSlow|SlowApplies|SlowReadIndex)"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, member, instance, pod]
   # A member that is down falls behind, and rates over the last minutes still show how
   # slow it was at the end.
-  - source_matchers: ['alertname =~ "EtcdMemberDown|EtcdServerMemberDown"']
-    target_matchers:
-      - 'alertname =~ "Etcd(Server)?(RevisionLag|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|WALFsyncSlow|BackendCommitSlow)"'
+  - source_matchers: ['alertname =~ "EtcdMemberDown|EtcdServerMemberDown"', 'origin =~ "exporter|native|apiserver"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(RevisionLag|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|WALFsyncSlow|BackendCommitSlow)"', 'origin =~ "exporter|native|apiserver"']
     equal: [cluster, member, instance, pod]
 
 receivers:
@@ -206,11 +201,13 @@ receivers:
         component: '{{ template "etcd.pagerduty.component" . }}'
         group: '{{ template "etcd.line" .CommonLabels.cluster }}'
         class: '{{ template "etcd.line" .CommonLabels.kind }}'
-        client: etcd-monitor
-        client_url: '{{ template "etcd.dashboard" . }}'
+        client: Alertmanager
+        client_url: '{{ template "etcd.alerts" . }}'
+        # Alertmanager leaves out a link without an address.
         links:
-          - {href: '{{ template "etcd.runbook" . }}', text: Runbook}
-          - {href: '{{ template "etcd.dashboard" . }}', text: Dashboard}
+          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.runbook_url }}', text: Runbook}
+          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.status_url }}', text: Status page}
+          - {href: '{{ template "etcd.link" (index .Alerts 0).Annotations.dashboard_url }}', text: Dashboard}
           - {href: '{{ template "etcd.silence" . }}', text: Silence}
         details:
           firing: '{{ template "etcd.text.alerts" .Alerts.Firing }}'
@@ -234,8 +231,7 @@ receivers:
           - {title: Alert since, value: '{{ template "etcd.since" . }}'}
           - {title: Kind, value: '{{ template "etcd.slack.kind" . }}'}
         actions:
-          - {type: button, text: Runbook, url: '{{ template "etcd.runbook" . }}'}
-          - {type: button, text: Dashboard, url: '{{ template "etcd.dashboard" . }}'}
+          - {type: button, text: '{{ template "etcd.runbook.label" . }}', url: '{{ template "etcd.runbook" . }}'}
           - {type: button, text: Silence, url: '{{ template "etcd.silence" . }}'}
 
   - name: email

@@ -55,7 +55,7 @@ var (
 	tag      = regexp.MustCompile(`<(/?)([a-zA-Z!][a-zA-Z0-9]*)`)
 	href     = regexp.MustCompile(`href="([^"]*)"`)
 	webLink  = regexp.MustCompile(`^https?://[^\s<>"|]+$`)
-	ourTags  = strings.Fields("!doctype html head meta title body h1 h2 div p strong a table tr td")
+	ourTags  = strings.Fields("!doctype html head meta title body h1 h2 div p strong code a table tr td")
 	onlyLine = regexp.MustCompile(`^[^\n\r\x00\x1b]*$`)
 )
 
@@ -65,7 +65,10 @@ func TestHostileValues(t *testing.T) {
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {
 		for _, value := range hostile {
 			a := about(value, "EtcdQuorumLost", "critical", "member", value, "kind", value)
-			a.Annotations = map[string]string{"summary": value, "description": value, "runbook_url": value, "dashboard_url": value}
+			a.Annotations = map[string]string{}
+			for name := range strings.FieldsSeq("summary description command runbook_url dashboard_url status_url") {
+				a.Annotations[name] = value
+			}
 			am.Post(a)
 		}
 		for _, channel := range []string{"email", "slack", "pagerduty"} {
@@ -119,6 +122,9 @@ func checkMail(t *testing.T, n alerttest.Note) {
 	if err != nil || !onlyLine.MatchString(subject) || len([]rune(subject)) > 300 {
 		t.Errorf("mail: subject of %d runes %.100q: %v", len([]rune(subject)), subject, err)
 	}
+	if size := len("Subject: " + n.Header["Subject"][0]); size > 998 {
+		t.Errorf("mail: a header of %d bytes", size)
+	}
 	_, html, ok := strings.Cut(n.Text, "<!doctype html>")
 	if !ok {
 		t.Fatalf("mail: no HTML in %.200q", n.Text)
@@ -159,7 +165,7 @@ func checkSlack(t *testing.T, m slackMessage) {
 			t.Errorf("slack: button %s leads to %.200q", b.Text, b.URL)
 		}
 	}
-	if fmt.Sprint(buttons) != "[button Runbook button Dashboard button Silence]" {
+	if fmt.Sprint(buttons) != "[button Alertmanager button Silence]" {
 		t.Errorf("slack: buttons %v", buttons)
 	}
 }
@@ -175,7 +181,7 @@ func checkEvent(t *testing.T, e event) {
 	if p.Severity != "critical" {
 		t.Errorf("pagerduty: severity %q", p.Severity)
 	}
-	if len(e.Links) != 3 || !webLink.MatchString(e.ClientURL) {
+	if len(e.Links) != 1 || !webLink.MatchString(e.ClientURL) {
 		t.Errorf("pagerduty: links %v, client %q", e.Links, e.ClientURL)
 	}
 	for _, l := range e.Links {

@@ -124,6 +124,11 @@ var mutes = []struct {
 	// Alerts that are not ours are left alone.
 	{of("NodeDown", "critical"), of("NodeDown", "warning"), false},
 	{quorumLost, of("NodeDown", "warning"), false},
+	{quorumLost, of("EtcdMemberDown", "warning"), false},
+	{of("EtcdQuorumLost", "critical"), memberDown, false},
+	{of("EtcdNoLeader", "critical"), of("EtcdNoLeader", "warning"), false},
+	{exporter("NodeDown", "critical", "node"), native("NodeSlow", "warning", "node"), false},
+	{exporter("EtcdMonitorDown", "none", "monitor_down"), of("NodeDown", "warning", "via", "proxy"), false},
 }
 
 // Alerts mute others only in the same cluster.

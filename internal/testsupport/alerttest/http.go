@@ -37,9 +37,7 @@ func (s *Sinks) slack(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	a := m.Attachments[0]
-	n := Note{Channel: "slack", Resolved: a.Color == "good", Text: text}
-	_, n.Alert, _ = strings.Cut(a.Title, "] ")
-	n.Alert, _, _ = strings.Cut(n.Alert, " ")
+	n := Note{Channel: "slack", Title: a.Title, Resolved: a.Color == "good", Text: text}
 	for _, f := range a.Fields {
 		switch f.Title {
 		case "Cluster":
@@ -71,10 +69,8 @@ func (s *Sinks) pagerDuty(w http.ResponseWriter, r *http.Request) {
 	}
 	n := Note{
 		Channel: "pagerduty", Resolved: m.EventAction == "resolve", Key: m.DedupKey, Text: text,
-		Cluster: m.Payload.Group, Severity: m.Payload.Severity,
+		Title: m.Payload.Summary, Cluster: m.Payload.Group, Severity: m.Payload.Severity,
 	}
-	_, n.Alert, _ = strings.Cut(m.Payload.Summary, "] ")
-	n.Alert, _, _ = strings.Cut(n.Alert, ":")
 	s.add(n)
 	w.WriteHeader(http.StatusAccepted)
 }

@@ -72,7 +72,6 @@ func (s *session) Data(r io.Reader) error {
 }
 
 var (
-	subject  = regexp.MustCompile(`^\[(\w+)\] (Etcd\w+|\d+ alerts)`)
 	named    = regexp.MustCompile(`cluster="([^"]*)"`)
 	severity = regexp.MustCompile(`severity="([^"]*)"`)
 )
@@ -92,16 +91,12 @@ func readMail(r io.Reader) (Note, error) {
 	if err != nil {
 		return Note{}, err
 	}
-	found := subject.FindStringSubmatch(title)
-	if found == nil || len(parts) != 2 {
+	if !titled.MatchString(title) || len(parts) != 2 {
 		return Note{}, fmt.Errorf("subject %q, %d parts", title, len(parts))
 	}
 	n := Note{
-		Channel: "email", Alert: found[2], Resolved: found[1] == "RESOLVED",
+		Channel: "email", Title: title, Resolved: strings.HasPrefix(title, "[RESOLVED]"),
 		Text: title + "\n" + strings.Join(parts, "\n"), Header: m.Header,
-	}
-	if strings.HasSuffix(n.Alert, " alerts") {
-		n.Alert = ""
 	}
 	if c := named.FindStringSubmatch(parts[0]); c != nil {
 		n.Cluster = c[1]

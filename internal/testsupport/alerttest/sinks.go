@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"sync"
 	"testing"
@@ -23,6 +24,7 @@ const (
 type Note struct {
 	Channel  string // email, slack, pagerduty, webhook, watchdog
 	Alert    string // its name; "" for a message about several alerts
+	Title    string // the first line; a webhook has none
 	Cluster  string
 	Severity string
 	Resolved bool
@@ -119,7 +121,13 @@ func (s *Sinks) summary() []string {
 	return out
 }
 
+// titled finds the name of the alert in a first line.
+var titled = regexp.MustCompile(`^\[[^]]+\] (\w+)`)
+
 func (s *Sinks) add(n Note) {
+	if m := titled.FindStringSubmatch(n.Title); m != nil && m[1] != "Alerts" {
+		n.Alert = m[1]
+	}
 	n.At = time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
