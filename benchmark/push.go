@@ -23,6 +23,8 @@ type Gateway struct {
 	// Interval is the planned time between runs like this one, for an alert if
 	// they stop; 0 if there is no schedule.
 	Interval time.Duration
+	// Naming has the labels that identify the results of a cluster; nil for only the label cluster.
+	Naming *config.Naming
 }
 
 // GatewayOf returns the Pushgateway from a configuration.
@@ -82,6 +84,7 @@ func (g Gateway) pushgateway() pushgateway.Gateway {
 	return pushgateway.Gateway{
 		URL: g.URL, Job: cmp.Or(g.Job, DefaultJob), Username: g.Username, PasswordFile: g.PasswordFile,
 		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, InsecureSkipVerify: g.InsecureSkipVerify, Timeout: g.Timeout,
+		Naming: g.Naming,
 	}
 }
 

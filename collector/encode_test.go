@@ -9,13 +9,15 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 // TestEncoder checks that our encoder writes, byte for byte, what expfmt would,
 // in each format for which it is used.
 func TestEncoder(t *testing.T) {
 	s := newSink()
-	s.setCluster("a \"quoted\\\n\" cluster")
+	s.cluster = identify(promql.Site{}, "a \"quoted\\\n\" cluster", nil)
 	f := gauge("x", "Help of \"many\" \\ signs,\nand lines.", "cluster", "member")
 	for i, v := range []float64{
 		0, math.Copysign(0, -1), 1, -1, 2, -7, 0.1, 1e-7, 999999, 1e6, 1234567, 1e21, 1e300, 1.5e6, math.Inf(1), math.Inf(-1), math.MaxUint64, math.SmallestNonzeroFloat64,

@@ -15,6 +15,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 var (
@@ -37,11 +38,14 @@ type Options struct {
 	Collectors map[string]bool
 	Probes     *Probes // nil for none
 	Logger     *slog.Logger
+	// Site has the label for the cluster, and the labels to keep. The zero value has the defaults.
+	Site promql.Site
 }
 
 // Exporter turns views into metric families. It is safe for concurrent use.
 type Exporter struct {
 	rows   []row
+	site   promql.Site
 	probes *Probes
 	self   *prometheus.Registry
 	log    *slog.Logger
@@ -61,7 +65,7 @@ func New(o Options) (*Exporter, error) {
 	}
 
 	e := &Exporter{
-		rows: rows, probes: o.Probes, self: prometheus.NewRegistry(), log: o.Logger,
+		rows: rows, site: o.Site, probes: o.Probes, self: prometheus.NewRegistry(), log: o.Logger,
 		reloadOK: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: reloadSuccessful.name, Help: reloadSuccessful.help,
 		}),
@@ -102,7 +106,7 @@ func (e *Exporter) ShowProbes(on bool) {
 // ordered by name. If some of them cannot be gathered, it returns the others
 // and an error.
 func (e *Exporter) Gather(views []fleet.View) ([]*dto.MetricFamily, error) {
-	self, err := e.self.Gather()
+	self, err := e.gatherSelf(views)
 	families := append(e.clusters(views), self...)
 	sortFamilies(families)
 	return families, err
@@ -110,7 +114,7 @@ func (e *Exporter) Gather(views []fleet.View) ([]*dto.MetricFamily, error) {
 
 func (e *Exporter) clusters(views []fleet.View) []*dto.MetricFamily {
 	s := newSink()
-	s.info = infoOf(views)
+	s.info = infoOf(views, e.site.Keep)
 	for i := range views {
 		e.cluster(s, &views[i])
 	}
@@ -119,7 +123,7 @@ func (e *Exporter) clusters(views []fleet.View) []*dto.MetricFamily {
 
 // cluster adds the series of one cluster.
 func (e *Exporter) cluster(s *sink, v *fleet.View) {
-	s.setCluster(v.Verdict.Cluster)
+	s.cluster = identify(e.site, v.Verdict.Cluster, v.Labels)
 	for _, r := range e.rows {
 		if r.name == probesName && !e.probing.Load() {
 			continue

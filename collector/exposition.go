@@ -41,7 +41,7 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 	if own {
 		wg.Go(func() { // reading process metrics takes a while
 			var err error
-			if self, err = e.self.Gather(); err != nil {
+			if self, err = e.gatherSelf(views); err != nil {
 				log.Error("some metrics are missing", "err", err)
 			}
 		})
@@ -99,7 +99,7 @@ func (e *Exporter) write(views []fleet.View, open bool) []written {
 		return cmp.Compare(valid(a.Verdict.Cluster), valid(b.Verdict.Cluster))
 	})
 
-	info := infoOf(views)
+	info := infoOf(views, e.site.Keep)
 	chunks := slices.Collect(slices.Chunk(ordered, max(minChunk, len(ordered)/runtime.GOMAXPROCS(0)+1)))
 	texts := make([]map[*family][][]byte, len(chunks))
 	var wg sync.WaitGroup

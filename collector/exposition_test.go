@@ -76,7 +76,7 @@ func TestSeriesHaveTheDeclaredLabels(t *testing.T) {
 				continue
 			}
 			if d == clusterInfo {
-				d = infoOf(sc.views) // its labels are configured
+				d = infoOf(sc.views, nil) // its labels are configured
 			}
 			if f.GetType() != d.kind || f.GetHelp() != d.help {
 				t.Errorf("%s is exposed as %v %q, but declared as %v %q", d.name, f.GetType(), f.GetHelp(), d.kind, d.help)

@@ -4,18 +4,67 @@ import (
 	"maps"
 	"slices"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
-// Configured labels are only on this metric and on the targets of /sd: if every series had
-// them, each change of a label would create new series.
+// identity has the labels that are on every series of a cluster. Families declare only "cluster",
+// whatever the site calls it.
+type identity struct {
+	name *dto.LabelPair
+	kept []*dto.LabelPair
+}
+
+func identify(site promql.Site, cluster string, labels map[string]string) identity {
+	id := identity{name: labelPair(site.Label(), cluster)}
+	for name, value := range site.Kept(labels) {
+		id.kept = append(id.kept, labelPair(name, value))
+	}
+	return id
+}
+
+func labelPair(name, value string) *dto.LabelPair {
+	return &dto.LabelPair{Name: &name, Value: new(valid(value))}
+}
+
+// gatherSelf returns the exporter's own metrics. Those about a cluster get its identity afterwards,
+// because a registry wants the same labels on all series of a family, and for all time.
+func (e *Exporter) gatherSelf(views []fleet.View) ([]*dto.MetricFamily, error) {
+	families, err := e.self.Gather()
+	if e.site.IsDefault() {
+		return families, err
+	}
+
+	labels := make(map[string]map[string]string, len(views))
+	for i := range views {
+		labels[views[i].Verdict.Cluster] = views[i].Labels
+	}
+
+	for _, f := range families {
+		for _, m := range f.Metric {
+			i := slices.IndexFunc(m.Label, func(l *dto.LabelPair) bool { return l.GetName() == promql.Cluster })
+			if i < 0 {
+				continue
+			}
+			cluster := m.Label[i].GetValue()
+			id := identify(e.site, cluster, labels[cluster])
+			m.Label = slices.Concat([]*dto.LabelPair{id.name}, m.Label[:i], m.Label[i+1:], id.kept)
+		}
+	}
+	return families, err
+}
+
+// Configured labels that are not kept are only on this metric and on the targets of /sd: if every
+// series had them, each change of a label would create new series.
 var clusterInfo = gauge("etcd_monitor_cluster_info",
 	"Always 1, with the labels configured for the cluster, for use in joins. Every cluster has every label, empty if not configured. Absent if no cluster has labels.",
 	"cluster")
 
 // infoOf returns the family with the labels of these clusters, nil if they have
-// none.
-func infoOf(views []fleet.View) *family {
+// none. It does not declare those to keep, which are part of the identity.
+func infoOf(views []fleet.View, keep []string) *family {
 	names := map[string]bool{}
 	for i := range views {
 		for name := range views[i].Labels {
@@ -27,6 +76,10 @@ func infoOf(views []fleet.View) *family {
 	}
 	if len(names) == 0 {
 		return nil
+	}
+
+	for _, name := range keep {
+		delete(names, name)
 	}
 	f := *clusterInfo
 	f.labels = append(slices.Clone(f.labels), slices.Sorted(maps.Keys(names))...)

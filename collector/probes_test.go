@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 func TestProbes(t *testing.T) {
@@ -63,7 +64,7 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 	t.Helper()
 	s := newSink()
 	for name := range p.clusters {
-		s.setCluster(name)
+		s.cluster = identify(promql.Site{}, name, nil)
 		p.collect(s, name)
 	}
 	got := map[string]float64{}

@@ -19,8 +19,8 @@ import (
 // several series with equal labels.
 type sink struct {
 	families map[*family]*dto.MetricFamily
-	cluster  *dto.LabelPair // label of the current cluster, see setCluster
-	info     *family        // family with the labels of the clusters; nil if there are none
+	cluster  identity // of the series that are added next
+	info     *family  // family with the labels of the clusters; nil if there are none
 
 	// A scrape of a hundred members has thousands of series, each with many
 	// small parts. They are allocated in blocks; encode.go says what that saves.
@@ -48,15 +48,7 @@ type series struct {
 	value  float64
 }
 
-var clusterLabel = "cluster"
-
 func newSink() *sink { return &sink{families: map[*family]*dto.MetricFamily{}} }
-
-// setCluster sets the cluster of the series that are added next.
-func (s *sink) setCluster(cluster string) {
-	cluster = valid(cluster)
-	s.cluster = &dto.LabelPair{Name: &clusterLabel, Value: &cluster}
-}
 
 // add adds a gauge or a counter. labels are the values of all labels after the
 // first, which is always the cluster, in the order of declaration.
@@ -108,8 +100,9 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	if len(labels) != n-1 {
 		panic(fmt.Sprintf("%s: %d label values for %d labels: %q for %q", f.name, len(labels), n-1, labels, f.labels[1:]))
 	}
-	m.Label = s.labels.take(n)
-	m.Label[0] = s.cluster
+	m.Label = s.labels.take(n + len(s.cluster.kept))
+	m.Label[0] = s.cluster.name
+	copy(m.Label[n:], s.cluster.kept)
 	pairs, values := s.pairs.take(n-1), s.values.take(n-1)
 	for i := range pairs {
 		values[i] = valid(labels[i])
@@ -152,9 +145,9 @@ func (s *sink) reset() {
 	s.refs.reset()
 }
 
-// byLabels compares series of one family.
+// byLabels compares series of one family. Those of different clusters may differ in the number of labels.
 func byLabels(a, b *dto.Metric) int {
-	for i, l := range a.Label {
+	for i, l := range a.Label[:min(len(a.Label), len(b.Label))] {
 		if l == b.Label[i] {
 			continue // same pointer: the same cluster
 		}

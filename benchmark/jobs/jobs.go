@@ -180,6 +180,7 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 	report.Cluster, report.Type = c.Name, cfg.Type
 	g := plan.Gateway
 	g.Interval = plan.Interval
+	g.Naming = g.Naming.For(c) // A reload may have removed the cluster, with its labels.
 	if err := g.Push(context.WithoutCancel(ctx), report, done.State == "finished"); err != nil {
 		b.log.Warn("cannot push benchmark results", "cluster", c.Name, "err", err)
 	}

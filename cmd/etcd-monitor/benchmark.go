@@ -36,7 +36,8 @@ type benchmarkFlags struct {
 }
 
 func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
-	f := &benchmarkFlags{settings: addSettings(cmd, "etcd", "benchmark"), overrides: addOverrides(cmd)}
+	sections := append([]string{"etcd", "benchmark"}, labelKeys...)
+	f := &benchmarkFlags{settings: addSettings(cmd, sections...), overrides: addOverrides(cmd)}
 	cmd.Flag("cluster", "Name of the cluster to use. Required if the configuration has several.").NoEnvar().StringVar(&f.cluster)
 	cli.SetFlag(cmd, &f.engine, "engine", benchmark.EngineAuto, "Client implementation: h2 is a lightweight client, grpc uses grpc-go. auto uses h2 after checking that it works with the server.",
 		cli.OneOf(benchmark.Engines()...)).NoEnvar()
@@ -107,7 +108,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		return cli.UsageError(err)
 	}
 
-	gateway := f.push.gateway(file.Benchmark().Pushgateway)
+	gateway := f.push.gateway(file)
 	if err := f.push.check(gateway); err != nil {
 		return cli.UsageError(err)
 	}

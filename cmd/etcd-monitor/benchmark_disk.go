@@ -17,7 +17,7 @@ import (
 
 // diskUses are the flags that benchmark disk reads. The others are about a load on a cluster.
 const diskUses = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet " +
-	"!pushgateway.* !push-required !config.file !cluster !cluster.name"
+	"!pushgateway.* !prometheus.* !push-required !config.file !cluster !cluster.name"
 
 type diskFlags struct {
 	*benchmarkFlags
@@ -108,7 +108,7 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (to diskD
 	if err != nil {
 		return to, err
 	}
-	to.gateway = f.push.gateway(file.Benchmark().Pushgateway)
+	to.gateway = f.push.gateway(file)
 	if err := f.push.check(to.gateway); err != nil {
 		return to, cli.UsageError(err)
 	}

@@ -49,7 +49,7 @@ func TestBenchmarkDiskIsPrintedStoredAndPushed(t *testing.T) {
 
 	output := filepath.Join(t.TempDir(), "disk.json")
 	code, stdout, stderr := commandLine(t.Context(), "benchmark disk --force --duration=500ms --timeout=1m --slo-p99-ms=0.000002 --format=json --disk-name=a --cluster.name=prod",
-		"--output="+output, "--pushgateway.url="+gateway.URL, t.TempDir())
+		"--prometheus.cluster-label=etcd", "--output="+output, "--pushgateway.url="+gateway.URL, t.TempDir())
 	if code != exitMissed || len(pushes) != 1 || strings.Contains(stderr, "no effect") {
 		t.Fatalf("exit code %d, %d pushes: %s", code, len(pushes), stderr)
 	}
@@ -60,7 +60,7 @@ func TestBenchmarkDiskIsPrintedStoredAndPushed(t *testing.T) {
 		t.Errorf("printed %s, stored %s: %v", stdout, stored, err)
 	}
 	pushed := <-pushes
-	for _, want := range []string{"/type/disk-a", "/cluster/prod", "etcd_monitor_benchmark_slo_met"} {
+	for _, want := range []string{"/type/disk-a", "/etcd/prod", "etcd_monitor_benchmark_slo_met"} {
 		if !strings.Contains(pushed, want) {
 			t.Errorf("the push lacks %s: %q", want, pushed)
 		}

@@ -65,8 +65,8 @@ func gatewayURL(s string) (string, error) {
 
 // gateway combines the flags with the configuration. Configured credentials are only used for
 // the configured URL.
-func (f *pushFlags) gateway(configured config.Pushgateway) benchmark.Gateway {
-	p := f.Pushgateway
+func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
+	p, configured := f.Pushgateway, file.Benchmark().Pushgateway
 	if p.URL == "" || p.URL == configured.URL {
 		p.URL = configured.URL
 		p.Username, p.PasswordFile = cmp.Or(p.Username, configured.Username), cmp.Or(p.PasswordFile, configured.PasswordFile)
@@ -75,7 +75,7 @@ func (f *pushFlags) gateway(configured config.Pushgateway) benchmark.Gateway {
 	}
 	p.Job = cmp.Or(p.Job, configured.Job)
 	g := benchmark.GatewayOf(p)
-	g.Interval = f.interval
+	g.Interval, g.Naming = f.interval, file.Naming()
 	return g
 }
 
@@ -94,7 +94,8 @@ func (f *pushFlags) check(g benchmark.Gateway) error {
 // noEffect returns the flags that have no effect with that Pushgateway.
 func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
 	return []cli.NoEffect{
-		{When: g.URL == "", Flags: "pushgateway.* !pushgateway.url", Why: "it needs --pushgateway.url or benchmark.pushgateway.url"},
+		{When: g.URL == "", Flags: "pushgateway.* !pushgateway.url prometheus.*", Why: "it needs --pushgateway.url or benchmark.pushgateway.url"},
+		{When: len(g.Naming.Site.OfClusters) == 0, Flags: "prometheus.keep-labels", Why: "no cluster has one of these labels"},
 		{
 			When:  strings.HasPrefix(g.URL, "http://"),
 			Flags: "pushgateway.ca-file pushgateway.cert-file pushgateway.key-file pushgateway.insecure-skip-verify",
@@ -104,7 +105,7 @@ func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
 		{When: g.Username == "", Flags: "pushgateway.password-file", Why: "it needs --pushgateway.username"},
 		{
 			When:  f.delete,
-			Flags: "* !pushgateway.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type !disk-name",
+			Flags: "* !pushgateway.* !prometheus.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type !disk-name",
 			Why:   "--pushgateway.delete runs no benchmark",
 		},
 	}

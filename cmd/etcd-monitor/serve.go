@@ -66,7 +66,8 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	unknownVars := unknownVariables(os.Environ())
 	if f.benchmark {
 		f.settings.Print(stderr, unknownVars)
-		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "* !run-benchmark !config.file !benchmark-type !benchmark-ops !" + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not serve"})
+		const unused = "* !run-benchmark !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
+		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: unused + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not serve"})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
 
@@ -202,6 +203,7 @@ func (f *serveFlags) ignored(c *config.File) []config.Warning {
 		cli.NoEffect{When: f.settings.file == "" && f.poll > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
 		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket replaces it"},
 		cli.NoEffect{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
+		cli.NoEffect{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
 		// The exceptions also decide what is measured, for the page and the API, or are keys.
 		cli.NoEffect{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)

@@ -14,12 +14,14 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
 // Options configures a Receiver.
 type Options struct {
 	Logger *slog.Logger
+	Naming *config.Naming // finds the cluster of an alert; may be nil
 	// Console logs each alert when it starts firing and when it is resolved.
 	Console bool
 	// Keep is how many changes are remembered; 0 means 1000.
@@ -123,13 +125,18 @@ func (r *Receiver) Firing() []Alert {
 	return list
 }
 
-// update stores an alert and reports whether its state has changed.
-func (r *Receiver) update(a Alert) bool {
+// update stores an alert, and returns it with whether its state has changed.
+func (r *Receiver) update(a Alert) (Alert, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	r.heard = true
 	before := r.tracked[a.Fingerprint]
+	if before != nil && before.Firing {
+		// An alert ends in the cluster in which it began, even if a reload has changed the labels of that.
+		a.Cluster = cmp.Or(a.Cluster, before.Cluster)
+	}
+
 	changed := changes(before, a)
 	switch {
 	case changed, before == nil:
@@ -149,7 +156,7 @@ func (r *Receiver) update(a Alert) bool {
 		r.changes = append(r.changes, a)
 		r.changes = slices.Delete(r.changes, 0, max(len(r.changes)-r.opts.Keep, 0))
 	}
-	return changed
+	return a, changed
 }
 
 // changes reports whether the state has changed from before to now. before is nil for a new alert.
@@ -185,7 +192,7 @@ func (r *Receiver) evictOldest() {
 
 func event(a Alert) store.Event {
 	e := store.Event{
-		Time: a.ReceivedAt, Type: store.AlertFiring, Severity: store.Warning, Cluster: a.Labels["cluster"], Member: a.Labels["member"],
+		Time: a.ReceivedAt, Type: store.AlertFiring, Severity: store.Warning, Cluster: a.Cluster, Member: a.Labels["member"],
 		Message: cmp.Or(a.Annotations["summary"], a.Labels["alertname"]),
 		Data:    map[string]any{"alertname": a.Labels["alertname"], "severity": a.Labels["severity"], "fingerprint": a.Fingerprint, "starts_at": a.StartsAt},
 	}
@@ -269,7 +276,7 @@ func recordOf(a Alert) (store.Record, error) {
 	if !a.Firing {
 		id += " resolved"
 	}
-	return store.NewRecord(store.AlertKind, id, a.ReceivedAt, a.Labels["cluster"], a.Labels["alertname"], a)
+	return store.NewRecord(store.AlertKind, id, a.ReceivedAt, a.Cluster, a.Labels["alertname"], a)
 }
 
 // publish sends a change to the events, the storage and the log.
@@ -282,7 +289,7 @@ func (r *Receiver) publish(a Alert) {
 	}
 
 	attrs := []any{
-		"alertname", a.Labels["alertname"], "cluster", a.Labels["cluster"], "severity", a.Labels["severity"],
+		"alertname", a.Labels["alertname"], "cluster", a.Cluster, "severity", a.Labels["severity"],
 	}
 	if m := a.Labels["member"]; m != "" {
 		attrs = append(attrs, "member", m)

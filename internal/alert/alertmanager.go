@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/webclient"
 )
 
@@ -33,46 +34,11 @@ type Active struct {
 	InhibitedBy []string // fingerprints of alerts
 }
 
-// Silence is a silence in Alertmanager, with the same JSON representation.
-type Silence struct {
-	ID     string `json:"id"`
-	Status struct {
-		State string `json:"state"` // active, pending or expired
-	} `json:"status"`
-	Comment   string    `json:"comment"`
-	CreatedBy string    `json:"createdBy"`
-	StartsAt  time.Time `json:"startsAt"`
-	EndsAt    time.Time `json:"endsAt"`
-	UpdatedAt time.Time `json:"updatedAt"`
-	Matchers  []Matcher `json:"matchers"`
-}
-
-// Matcher is a condition of a silence.
-type Matcher struct {
-	Name    string `json:"name"`
-	Value   string `json:"value"`
-	IsRegex bool   `json:"isRegex"`
-	IsEqual *bool  `json:"isEqual"` // nil means true
-}
-
-// Operator returns one of =, !=, =~ and !~.
-func (m Matcher) Operator() string {
-	equal := m.IsEqual == nil || *m.IsEqual
-	switch {
-	case equal && m.IsRegex:
-		return "=~"
-	case equal:
-		return "="
-	case m.IsRegex:
-		return "!~"
-	}
-	return "!="
-}
-
 // Alertmanager reads alerts and silences from a single Alertmanager or a cluster. It is safe for
 // concurrent use.
 type Alertmanager struct {
 	urls   []string
+	naming *config.Naming
 	client *http.Client
 	log    *slog.Logger
 
@@ -89,14 +55,14 @@ type cachedResponse[T any] struct {
 }
 
 // NewAlertmanager returns nil without URLs.
-func NewAlertmanager(urls []string) *Alertmanager {
+func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
 	if len(urls) == 0 {
 		return nil
 	}
 	limit := requestTimeout / time.Duration(len(urls)) // an instance that hangs leaves time for the next
 	client := webclient.New(http.DefaultTransport, limit, maxResponse)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Alertmanager{urls: urls, client: client, log: slog.New(slog.DiscardHandler)}
+	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
 }
 
 // LogTo logs when requests begin to fail, and when they work again. Call it before the first one.
@@ -112,12 +78,15 @@ func (a *Alertmanager) Close() {
 // Alerts returns the current alerts of our rules, including silenced ones. They are at most a few
 // seconds old. Their maps are shared and must not be modified.
 func (a *Alertmanager) Alerts() ([]Active, error) {
-	return fetch(a, &a.alerts, "/api/v2/alerts?filter="+url.QueryEscape(originFilter), activeOf)
+	return fetch(a, &a.alerts, "/api/v2/alerts?filter="+url.QueryEscape(originFilter), a.activeOf)
 }
 
 // Silences returns all silences, including expired ones.
 func (a *Alertmanager) Silences() ([]Silence, error) {
-	return fetch(a, &a.silences, "/api/v2/silences", func(s Silence) Silence { return s })
+	return fetch(a, &a.silences, "/api/v2/silences", func(s Silence) Silence {
+		s.naming = a.naming
+		return s
+	})
 }
 
 // gettable is an alert in Alertmanager's API.
@@ -132,9 +101,12 @@ type gettable struct {
 	} `json:"status"`
 }
 
-func activeOf(g gettable) Active {
+func (a *Alertmanager) activeOf(g gettable) Active {
 	g.rawAlert.Status = "firing"
-	return Active{Alert: g.alert("", g.UpdatedAt), State: g.Status.State, SilencedBy: g.Status.SilencedBy, InhibitedBy: g.Status.InhibitedBy}
+	return Active{
+		Alert: g.alert(a.naming, "", g.UpdatedAt),
+		State: g.Status.State, SilencedBy: g.Status.SilencedBy, InhibitedBy: g.Status.InhibitedBy,
+	}
 }
 
 // fetch returns the cached response if it is recent enough. Otherwise it tries one instance after the

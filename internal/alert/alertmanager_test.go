@@ -21,7 +21,7 @@ func TestFirstInstanceHangs(t *testing.T) {
 		_, _ = io.WriteString(w, `[{"labels":{"alertname":"EtcdQuorumLost"},"status":{"state":"active"}}]`)
 	}))
 	defer good.Close()
-	a := NewAlertmanager([]string{"http://" + hangs.Addr().String(), good.URL})
+	a := NewAlertmanager([]string{"http://" + hangs.Addr().String(), good.URL}, nil)
 	defer a.Close()
 	if alerts, err := a.Alerts(); err != nil || len(alerts) != 1 {
 		t.Errorf("%d alerts, err %v", len(alerts), err)

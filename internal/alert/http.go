@@ -74,7 +74,7 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 		}
 		return malformed, http.StatusBadRequest, "the request body is incomplete"
 	}
-	alerts, missing, err := parse(body, r.opts.Now())
+	alerts, missing, err := parse(body, r.opts.Naming, r.opts.Now())
 	if err != nil {
 		return malformed, http.StatusBadRequest, err.Error()
 	}
@@ -82,9 +82,9 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 	r.opts.Counts.LeftOut(missing)
 	for _, a := range alerts {
 		r.opts.Counts.Alert(a.Firing)
-		changed := r.update(a)
+		stored, changed := r.update(a)
 		if changed {
-			r.publish(a)
+			r.publish(stored)
 		}
 	}
 

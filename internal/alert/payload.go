@@ -11,11 +11,14 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Alert is an alert reported by Alertmanager, or a change of its state.
 type Alert struct {
 	Fingerprint string // of the labels, same as in Alertmanager
+	Cluster     string // the etcd cluster that it is about; "" for none, see config.Naming.Cluster
 	Firing      bool
 	StartsAt    time.Time
 	EndsAt      time.Time // zero while it is firing
@@ -26,6 +29,26 @@ type Alert struct {
 	Receiver    string // name of the receiver in Alertmanager
 	// Cut is set if labels or annotations were truncated or dropped because they were too large.
 	Cut bool
+}
+
+// UnmarshalJSON reads a stored alert. Version 1.0 stored no field Cluster, and knew only one label for it.
+func (a *Alert) UnmarshalJSON(text []byte) error {
+	type fields Alert
+	var stored struct {
+		fields
+
+		Cluster *string
+	}
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return err
+	}
+
+	*a = Alert(stored.fields)
+	a.Cluster = a.Labels["cluster"]
+	if stored.Cluster != nil {
+		a.Cluster = *stored.Cluster
+	}
+	return nil
 }
 
 // Limits for storing an alert. A thousand alerts need at most 16 MiB.
@@ -59,7 +82,7 @@ type rawAlert struct {
 
 // parse parses a notification. It returns its alerts, and how many are missing because Alertmanager
 // truncated them or because they are invalid. It returns an error if the whole body is invalid.
-func parse(body []byte, now time.Time) (alerts []Alert, missing uint64, err error) {
+func parse(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, missing uint64, err error) {
 	var n notification
 	if err := json.Unmarshal(body, &n); err != nil {
 		return nil, 0, fmt.Errorf("not a notification from Alertmanager: %w", err)
@@ -75,13 +98,13 @@ func parse(body []byte, now time.Time) (alerts []Alert, missing uint64, err erro
 			missing++
 			continue
 		}
-		alerts = append(alerts, t.alert(n.Receiver, now))
+		alerts = append(alerts, t.alert(naming, n.Receiver, now))
 	}
 	return alerts, missing, nil
 }
 
 // alert converts t, within the limits for storing it.
-func (t *rawAlert) alert(receiver string, now time.Time) Alert {
+func (t *rawAlert) alert(naming *config.Naming, receiver string, now time.Time) Alert {
 	a := Alert{
 		Fingerprint: fingerprint(t.Labels), Firing: t.Status == "firing",
 		StartsAt: t.StartsAt.UTC(), ReceivedAt: now.UTC(),
@@ -93,6 +116,7 @@ func (t *rawAlert) alert(receiver string, now time.Time) Alert {
 		}
 	}
 	budget := maxAlertBytes
+	a.Cluster = a.truncate(naming.Cluster(t.Labels), &budget)
 	a.Labels = a.copyWithin(t.Labels, &budget)
 	a.Generator = a.truncate(t.GeneratorURL, &budget)
 	a.Receiver = a.truncate(receiver, &budget)

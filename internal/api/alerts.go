@@ -47,7 +47,7 @@ type source struct {
 
 func alertOf(a *alert.Alert, from string) alertJSON {
 	line := alertJSON{
-		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Labels["cluster"], Member: a.Labels["member"],
+		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Cluster, Member: a.Labels["member"],
 		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: timeOf(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
 		LastSeen: timeOf(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
 		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from,

@@ -37,7 +37,7 @@ func TestAlertsOfAlertmanager(t *testing.T) {
 		}
 	}))
 	defer am.Close()
-	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1", am.URL + "/am/"})
+	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1", am.URL + "/am/"}, nil)
 	defer source.Close()
 	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab")}}, func(o *Options) { o.Alertmanager = source })
 	for path, want := range map[string][]string{
@@ -65,7 +65,7 @@ func TestAlertsOfAlertmanager(t *testing.T) {
 // notification, it is unknown whether there are any.
 func TestAlertsWithoutAlertmanager(t *testing.T) {
 	t.Parallel()
-	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1"})
+	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1"}, nil)
 	defer source.Close()
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) { o.Alertmanager = source })
 	if got := fmt.Sprint(answerOf(t, h, "/api/v1/alerts")["sources"]); strings.Contains(got, "ok:true") || !strings.Contains(got, "has sent nothing since") {

@@ -26,6 +26,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 )
 
@@ -68,6 +69,7 @@ type Options struct {
 	Auditor *Auditor
 
 	Settings       config.API
+	Site           promql.Site                 // labels the targets and dashboards
 	DefaultCluster func() string               // for requests that name no cluster
 	Ctl            func(cluster string) string // the start of a command line of ctl for a cluster; nil for one without flags
 	Configuration  func() *config.File         // the active one; nil for none

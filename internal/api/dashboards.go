@@ -11,8 +11,14 @@ import (
 
 // dashboard serves a Grafana dashboard as JSON. The page /dashboards/ lists them.
 func (a *api) dashboard(w http.ResponseWriter, r *http.Request) {
+	// The labels are those from the start, as in the metrics. The limits follow a reload.
+	site := a.Site
+	if file := a.Configuration(); file != nil {
+		site.Limits = file.Prometheus().Limits
+	}
+
 	name, isJSON := strings.CutSuffix(r.PathValue("file"), ".json")
-	text, err := dashboards.JSON(name, "")
+	text, err := dashboards.Render(name, "", site)
 	switch {
 	case !isJSON || errors.Is(err, fs.ErrNotExist):
 		http.NotFound(w, r)

@@ -206,7 +206,7 @@ func (e scopedEvents) List(f store.EventFilter) ([]store.Event, <-chan struct{})
 
 type scopedAlerts scoped[Alerts]
 
-func alertName(a *alert.Alert) string { return a.Labels["cluster"] }
+func alertName(a *alert.Alert) string { return a.Cluster }
 
 func (s scopedAlerts) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.all.ServeHTTP(w, r) }
 func (s scopedAlerts) Heard() bool                                      { return s.all.Heard() }
@@ -229,14 +229,7 @@ func (s scopedAlertmanager) Alerts() ([]alert.Active, error) {
 // cluster.
 func (s scopedAlertmanager) Silences() ([]alert.Silence, error) {
 	list, err := s.all.Silences()
-	return filterVisible(s.visible, list, func(silence *alert.Silence) string {
-		for _, m := range silence.Matchers {
-			if m.Name == "cluster" && m.Operator() == "=" {
-				return m.Value
-			}
-		}
-		return ""
-	}), err
+	return filterVisible(s.visible, list, (*alert.Silence).Cluster), err
 }
 
 type scopedBenchmarks scoped[Benchmarks]

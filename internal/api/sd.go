@@ -38,7 +38,7 @@ func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 	for _, view := range views {
 		for i := range view.Verdict.Members {
 			if m := &view.Verdict.Members[i]; m.Started && hasMetrics(&view, m) {
-				groups = append(groups, memberTarget(host, scheme, prefix, &view, m))
+				groups = append(groups, a.memberTarget(host, scheme, prefix, &view, m))
 			}
 		}
 	}
@@ -57,12 +57,12 @@ func hasMetrics(v *fleet.View, m *cluster.Member) bool {
 
 // memberTarget includes the labels of the cluster. The configuration ensures that their
 // names do not collide with these.
-func memberTarget(host, scheme, prefix string, v *fleet.View, m *cluster.Member) targetGroup {
+func (a *api) memberTarget(host, scheme, prefix string, v *fleet.View, m *cluster.Member) targetGroup {
 	name, id := v.Verdict.Cluster, m.ID.String()
 	labels := map[string]string{
 		"__metrics_path__": prefix + "/proxy", "__scheme__": scheme,
 		"__param_cluster": name, "__param_member": id,
-		"cluster": name, "member": m.Label, "member_id": id,
+		a.Site.Label(): name, "member": m.Label, "member_id": id,
 		"instance": name + "/" + m.Label, "via": "proxy",
 	}
 	maps.Copy(labels, v.Labels)

@@ -73,6 +73,7 @@ type Alerts struct {
 // App monitors the clusters and serves the results.
 type App struct {
 	opts          Options
+	naming        *config.Naming
 	exporter      *collector.Exporter
 	events        *store.Events
 	fleet         *fleet.Fleet
@@ -97,12 +98,13 @@ type App struct {
 
 // New prepares everything and binds the listeners. Unreachable clusters are not an error.
 func New(o Options) (*App, error) {
-	stored, err := openStorage(o.Storage, o.Logger)
+	naming := o.naming()
+	stored, err := openStorage(o.Storage, naming, o.Logger)
 	if err != nil {
 		return nil, err
 	}
 
-	a, err := assemble(o, stored)
+	a, err := assemble(o, naming, stored)
 	if err != nil {
 		stored.discard()
 		return nil, err
@@ -123,7 +125,7 @@ func Check(o Options) error {
 	if err := checkStorage(o.Storage); err != nil {
 		return err
 	}
-	a, err := assemble(o, storage{})
+	a, err := assemble(o, o.naming(), storage{})
 	if err != nil {
 		return err
 	}
@@ -132,9 +134,9 @@ func Check(o Options) error {
 }
 
 // assemble connects the parts, except for the server.
-func assemble(o Options, stored storage) (*App, error) {
+func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	probes := collector.NewProbes()
-	exporter, err := collector.New(collector.Options{Collectors: o.Collectors, Probes: probes, Logger: o.Logger})
+	exporter, err := collector.New(collector.Options{Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site})
 	if err != nil {
 		return nil, err
 	}
@@ -144,6 +146,7 @@ func assemble(o Options, stored storage) (*App, error) {
 		Logger: o.Logger, Sink: probes, Events: events, Keeper: stored.points, Records: stored.records, Archive: stored.archive,
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
 	})}
+	a.naming, naming.LabelsOf = naming, a.fleet.ConfiguredLabels
 	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)
 	a.operations = ops.NewJobs(o.Logger)
 	a.remedies = remedy.New(remedy.Options{
@@ -153,7 +156,10 @@ func assemble(o Options, stored storage) (*App, error) {
 	exporter.ShowRemedies(a.policyMetrics)
 	exporter.ShowLocks(a.lockMetrics)
 
-	alerts := alert.Options{Logger: o.Logger, Console: o.Alerts.Log, Keep: o.Alerts.Keep, May: api.MayNotify, Counts: exporter.Notifications(), Events: events}
+	alerts := alert.Options{
+		Logger: o.Logger, Naming: naming, Console: o.Alerts.Log, Keep: o.Alerts.Keep,
+		May: api.MayNotify, Counts: exporter.Notifications(), Events: events,
+	}
 	if stored.history != nil {
 		alerts.Storage = stored.history
 		a.benchmarks.KeepIn(stored.history)
@@ -161,7 +167,7 @@ func assemble(o Options, stored storage) (*App, error) {
 	}
 	a.alerts = alert.New(alerts)
 
-	a.am = alert.NewAlertmanager(o.Alertmanagers)
+	a.am = alert.NewAlertmanager(o.Alertmanagers, naming)
 	var source page.Alertmanager
 	if a.am != nil {
 		a.am.LogTo(o.Logger)
@@ -187,7 +193,7 @@ func assemble(o Options, stored storage) (*App, error) {
 		Benchmarks: a.benchmarks, Operations: a.operations, Remedies: a.remedies,
 		Access: func() config.Access { return *a.access.Load() }, Login: o.Web.Authenticator.Login(), Auditor: a.auditor, Archive: stored.archive,
 		Settings: o.API, DefaultCluster: a.defaultCluster, Ctl: a.ctl, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.scrapeCap,
-		NoExport: o.NoExport, Dashboards: o.Dashboards, Prefix: o.Prefix, ExternalURL: o.ExternalURL,
+		Site: naming.Site, NoExport: o.NoExport, Dashboards: o.Dashboards, Prefix: o.Prefix, ExternalURL: o.ExternalURL,
 	})
 
 	if err := a.apply(o.Settings); err != nil {
@@ -237,12 +243,17 @@ func (a *App) apply(s Settings) error {
 	if err := s.Benchmark.Validate(); err != nil {
 		return err
 	}
+	if err := a.checkLabels(s.Clusters); err != nil {
+		return err
+	}
 	if err := a.fleet.Apply(fleet.Settings{Clusters: s.Clusters, Schedule: s.Watch, History: s.History}); err != nil {
 		return err
 	}
+
 	a.access.Store(&s.Access)
 	a.scrapeTimeout.Store(int64(s.CollectorTimeout))
 	a.exporter.ShowProbes(s.Watch.Probe.Enabled)
+	s.Benchmark.Gateway.Naming = a.naming
 	a.benchmarks.Follow(s.Benchmark)
 	s.Remedies.File = a.opts.Path
 	a.remedies.Follow(s.Remedies)

@@ -57,7 +57,7 @@ func (s *stage) awaitScrapes(n int) {
 // askHistory reads the one figure of the history that comes from a histogram.
 func (s *stage) askHistory(t *testing.T, began time.Time) {
 	t.Helper()
-	reader, err := history.New(config.Prometheus{URL: s.prometheus.url}, slog.New(slog.DiscardHandler))
+	reader, err := history.New(config.Prometheus{URL: s.prometheus.url}, nil, slog.New(slog.DiscardHandler))
 	etcdtest.OK(t, err)
 
 	// The span includes the minute that has not ended yet.

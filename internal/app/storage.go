@@ -26,7 +26,7 @@ type storage struct {
 }
 
 // openStorage opens the configured storage. A file that is not writable is an error.
-func openStorage(c config.Storage, log *slog.Logger) (storage, error) {
+func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (storage, error) {
 	var s storage
 	if c.Writes() {
 		history, err := sql.New(c, log)
@@ -39,7 +39,7 @@ func openStorage(c config.Storage, log *slog.Logger) (storage, error) {
 	if c.Prometheus == nil {
 		return s, nil
 	}
-	reader, err := promstore.New(*c.Prometheus, log)
+	reader, err := promstore.New(*c.Prometheus, naming, log)
 	if err != nil {
 		s.discard()
 		return storage{}, fmt.Errorf("storage.prometheus: %w", err)
@@ -55,7 +55,7 @@ func checkStorage(c config.Storage) error {
 		return fmt.Errorf("storage: %w", err)
 	}
 	if c.Prometheus != nil {
-		if _, err := promstore.New(*c.Prometheus, slog.New(slog.DiscardHandler)); err != nil {
+		if _, err := promstore.New(*c.Prometheus, nil, slog.New(slog.DiscardHandler)); err != nil {
 			return fmt.Errorf("storage.prometheus: %w", err)
 		}
 	}

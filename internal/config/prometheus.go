@@ -100,11 +100,12 @@ func (f *File) Prometheus() promql.Site {
 // TakenLabels are those to which our metrics, rules or their input give a meaning of their own. A join
 // on one of them would match nothing, and disarm its alert.
 var TakenLabels = strings.Fields(`
-	alarm alarm_type alertname alertstate benchmark bucket cause cluster_id code collector dry_run either endpoint
-	exported_cluster exported_endpoint exported_service file group grpc_code grpc_method grpc_service grpc_type host
-	instance job kind le member member_id method missing name op operation origin peer pod policy quantile reason
-	Remote resource result rpc scope server_id server_version service severity slo source storage storage_cluster_id
-	storage_version subject subresource success To type verb version via`)
+	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
+	dry_run either endpoint exported_cluster exported_endpoint exported_service field file goarch goos goversion group
+	grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method missing name op
+	operation origin peer pod policy prefix quantile reason Remote resource result revision rpc scope server_id
+	server_version service severity slo source status storage storage_cluster_id storage_version subject subresource
+	success tags To type use verb version via`)
 
 // freeLabel checks the name of a label that a site wants in all queries.
 func freeLabel(v any) error {

@@ -155,7 +155,7 @@ func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error)
 		return pushgateway.Gateway{}, err
 	}
 	g := pushgateway.FromConfig(file.Benchmark().Pushgateway)
-	g.Job = censusJob
+	g.Job, g.Naming = censusJob, file.Naming()
 	return g, nil
 }
 

@@ -176,6 +176,17 @@ func (f *Fleet) Configs() []config.Cluster {
 	return fromAll(f, (*monitor).config)
 }
 
+// ConfiguredLabels returns the labels of a cluster, and nil for an unknown one. They must not be modified.
+func (f *Fleet) ConfiguredLabels(name string) map[string]string {
+	m, release := f.named(name)
+	defer release()
+	if m == nil {
+		return nil
+	}
+	cfg, _ := m.settings()
+	return cfg.Labels
+}
+
 // Views returns all clusters, each from a round that starts after the call. The
 // clusters are queried concurrently. When ctx ends, Views returns what is known
 // by then.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -34,7 +35,8 @@ type Gateway struct {
 	Username, PasswordFile    string
 	CAFile, CertFile, KeyFile string
 	InsecureSkipVerify        bool
-	Timeout                   time.Duration // per request; 10 s if it is not positive
+	Timeout                   time.Duration  // per request; 10 s if it is not positive
+	Naming                    *config.Naming // has the labels of a cluster's groups; may be nil
 }
 
 // FromConfig returns the Pushgateway in a configuration.
@@ -49,6 +51,16 @@ func FromConfig(p config.Pushgateway) Gateway {
 type Group struct {
 	Cluster string
 	Type    string // empty for a group without this label
+}
+
+// key returns the grouping key without the job. The kept labels are part of it, so that clusters of two
+// sites with equal names do not replace each other's metrics.
+func (g Gateway) key(group Group) map[string]string {
+	key := g.Naming.Identity(group.Cluster)
+	if group.Type != "" {
+		key["type"] = group.Type
+	}
+	return key
 }
 
 // Replace replaces all metrics of a group.
@@ -88,6 +100,8 @@ func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value flo
 		return 0, err
 	}
 
+	key := g.key(group)
+	key["job"] = g.Job
 	for _, pushed := range list.Data {
 		if pushed[name] == nil {
 			continue
@@ -102,7 +116,7 @@ func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value flo
 		if err := errors.Join(json.Unmarshal(pushed["labels"], &labels), json.Unmarshal(pushed[name], &family)); err != nil {
 			return 0, fmt.Errorf("pushgateway: list of groups: %w", err)
 		}
-		if labels["job"] == g.Job && labels["cluster"] == group.Cluster && labels["type"] == group.Type && len(family.Metrics) > 0 {
+		if maps.Equal(labels, key) && len(family.Metrics) > 0 {
 			return family.Metrics[0].Value, nil
 		}
 	}
@@ -112,9 +126,9 @@ func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value flo
 // send makes one request for a group.
 func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pusher) error) error {
 	return g.withClient(maxReply, func(base string, client *http.Client) error {
-		p := push.New(base, g.Job).Client(escaping{ctx: ctx, client: client}).Grouping("cluster", group.Cluster)
-		if group.Type != "" {
-			p = p.Grouping("type", group.Type)
+		p := push.New(base, g.Job).Client(escaping{ctx: ctx, client: client})
+		for name, value := range g.key(group) {
+			p = p.Grouping(name, value)
 		}
 		return request(p)
 	})

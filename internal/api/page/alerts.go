@@ -3,7 +3,6 @@ package page
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -70,7 +69,7 @@ func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
 			p.Problem = "Alertmanager does not respond. These are the alerts that it sent earlier."
 		}
 		for _, f := range a.received.Firing() {
-			if f.Labels["cluster"] == cluster {
+			if f.Cluster == cluster {
 				row := alertRowOf(f, false, now)
 				row.Since += ", not confirmed since " + formatTime(f.ReceivedAt, now)
 				p.Firing = append(p.Firing, row)
@@ -80,12 +79,12 @@ func (a *alerts) forCluster(cluster string, now time.Time) alertsPart {
 	}
 
 	for _, f := range active {
-		if f.Labels["cluster"] == cluster {
+		if f.Cluster == cluster {
 			p.Firing = append(p.Firing, alertRowOf(f.Alert, len(f.SilencedBy) > 0, now))
 		}
 	}
 	for _, s := range silences {
-		if s.Status.State == "active" && concerns(s, cluster) {
+		if s.Status.State == "active" && s.Concerns(cluster) {
 			p.Silences = append(p.Silences, silenceText(s, now))
 		}
 	}
@@ -101,28 +100,10 @@ func alertRowOf(a alert.Alert, silenced bool, now time.Time) alertRow {
 	}
 }
 
-// concerns reports whether a silence names the cluster.
-func concerns(s alert.Silence, cluster string) bool {
-	for _, m := range s.Matchers {
-		if m.Name != "cluster" {
-			continue
-		}
-		matches := m.Value == cluster
-		if m.IsRegex {
-			re, err := regexp.Compile("^(?:" + m.Value + ")$")
-			matches = err == nil && re.MatchString(cluster)
-		}
-		return matches == (m.IsEqual == nil || *m.IsEqual)
-	}
-	return false
-}
-
 func silenceText(s alert.Silence, now time.Time) string {
 	var what []string
-	for _, m := range s.Matchers {
-		if m.Name != "cluster" {
-			what = append(what, m.Name+" "+m.Value)
-		}
+	for _, m := range s.Conditions() {
+		what = append(what, m.Name+" "+m.Value)
 	}
 	return "Silenced until " + formatTime(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(joinWords(what), "everything") + ". " + s.Comment
 }

@@ -273,7 +273,7 @@ func TestSilencesOfACluster(t *testing.T) {
 	} {
 		s := alert.Silence{}
 		s.Matchers = append(s.Matchers, c.matcher)
-		if got := concerns(s, "prod"); got != c.want {
+		if got := s.Concerns("prod"); got != c.want {
 			t.Errorf("%+v: %t", c.matcher, got)
 		}
 	}
@@ -312,7 +312,7 @@ func (n notified) Firing() []alert.Alert { return n }
 // Without Alertmanager's API, an alert may have ended since it was sent.
 func TestUnconfirmedAlerts(t *testing.T) {
 	t.Parallel()
-	sent := alert.Alert{StartsAt: now.Add(-2 * time.Hour), ReceivedAt: now.Add(-time.Hour)}
+	sent := alert.Alert{Cluster: "prod", StartsAt: now.Add(-2 * time.Hour), ReceivedAt: now.Add(-time.Hour)}
 	sent.Labels = map[string]string{"alertname": "EtcdMemberDown", "cluster": "prod"}
 	a := &alerts{received: notified{sent}}
 	if got := a.forCluster("prod", now).Firing; len(got) != 1 || got[0].Since != "for 2 h, not confirmed since 02:00:00" {

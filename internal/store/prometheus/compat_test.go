@@ -38,7 +38,7 @@ func replay(t *testing.T, answer func(r *http.Request) (code int, before, after 
 	}))
 	t.Cleanup(server.Close)
 	log := &bytes.Buffer{}
-	reader, err := New(config.Prometheus{URL: server.URL}, slog.New(slog.NewTextHandler(log, nil)))
+	reader, err := New(config.Prometheus{URL: server.URL}, nil, slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

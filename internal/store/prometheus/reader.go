@@ -50,6 +50,7 @@ var errResultType = errors.New("the response has another type of result than the
 // Reader queries the metrics for a store.Past. It is safe for concurrent use.
 type Reader struct {
 	client  api.Client
+	naming  *config.Naming
 	log     *slog.Logger
 	strict  atomic.Bool // the server rejects parameters that Prometheus does not have
 	failing atomic.Bool // the last query failed, and that was logged
@@ -59,7 +60,7 @@ type Reader struct {
 
 // New returns a Reader. The CA file is read now and must be valid; the other
 // files are read with each request.
-func New(c config.Prometheus, log *slog.Logger) (*Reader, error) {
+func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	if c.CAFile != "" {
 		pool, err := textfile.ReadPool(c.CAFile)
@@ -72,7 +73,7 @@ func New(c config.Prometheus, log *slog.Logger) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, log: log, partial: rate.Sometimes{Interval: time.Hour}}, nil
+	return &Reader{client: client, naming: naming, log: log, partial: rate.Sometimes{Interval: time.Hour}}, nil
 }
 
 // authTransport adds the credentials to requests.
@@ -117,8 +118,7 @@ func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // query returns the PromQL expression for a metric in each step. If several
 // exporters report the same member, the maximum is taken, as it comes from
 // one that reached the member.
-func query(metric store.Metric, name, cluster string, a store.Aggregate, step time.Duration) string {
-	selector := fmt.Sprintf("{cluster=%s}", strconv.Quote(cluster))
+func query(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
 	over := model.Duration(step).String()
 	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
 		// Prometheus may store only the native form, which max() would ignore.
@@ -180,8 +180,8 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	}
 
 	server := &compatClient{Client: r.client, strict: &r.strict, resolution: step / 2}
-	prometheus := v1.NewAPI(server)
-	ids, err := members(ctx, prometheus, s, &past)
+	prometheus, selector := v1.NewAPI(server), r.naming.Selector(s.Cluster)
+	ids, err := members(ctx, prometheus, selector, s, &past)
 	if err != nil {
 		return store.Past{}, err
 	}
@@ -189,7 +189,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	var mu sync.Mutex // guards rows and errs
 	rows, errs := map[rowKey]*store.Row{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
-		value, _, _, err := prometheus.QueryRange(ctx, query(metric, name, s.Cluster, s.Aggregate, step), span)
+		value, _, _, err := prometheus.QueryRange(ctx, query(metric, name, selector, s.Aggregate, step), span)
 		mu.Lock()
 		defer mu.Unlock()
 		matrix, ok := value.(model.Matrix)
@@ -259,10 +259,10 @@ func ordered(rows map[rowKey]*store.Row) []store.Row {
 
 // members returns the IDs, by label, of all members that the cluster had in that
 // period.
-func members(ctx context.Context, prometheus v1.API, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
+func members(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
 	length := model.Duration(max(s.To.Sub(s.From), past.Step).Round(time.Second))
-	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info{cluster=%s}[%s]))"
-	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, strconv.Quote(s.Cluster), length), s.To)
+	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s]))"
+	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, selector, length), s.To)
 	if err != nil {
 		return nil, err
 	}

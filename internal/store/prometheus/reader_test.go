@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
@@ -52,6 +53,13 @@ func past(from time.Time) string {
 	// Another cluster is scraped every two minutes, for ten minutes.
 	for i := range 6 {
 		fmt.Fprintf(&b, "etcd_monitor_cluster_has_quorum{cluster=\"seldom\"} 1 %d\n", from.Unix()+int64(120*i+7))
+	}
+
+	// Two sites have a cluster of the same name, with a member of the same name.
+	for i, site := range []string{`pa"ris`, "rome"} {
+		labels := fmt.Sprintf(`etcd="main",cluster=%q,member="one"`, site)
+		fmt.Fprintf(&b, "etcd_monitor_member_info{%s,member_id=\"%d\"} 1 %d\n", labels, i+1, from.Unix()+7)
+		fmt.Fprintf(&b, "etcd_monitor_member_db_size_bytes{%s} %d %d\n", labels, 100*(i+1), from.Unix()+7)
 	}
 	b.WriteString("# EOF\n")
 	return b.String()
@@ -98,7 +106,7 @@ func TestPast(t *testing.T) {
 		}
 	}
 
-	reader, err := New(config.Prometheus{URL: "http://" + address}, slog.New(slog.DiscardHandler))
+	reader, err := New(config.Prometheus{URL: "http://" + address}, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,6 +150,18 @@ func TestPast(t *testing.T) {
 		t.Errorf("six scrapes, two minutes apart, give %d rows of a minute, want 12: %v", len(seldom.Rows), err)
 	}
 
+	paris, err := New(config.Prometheus{URL: "http://" + address}, &config.Naming{
+		Site:     promql.Site{ClusterLabel: "etcd", Keep: []string{"cluster", "team"}},
+		LabelsOf: func(string) map[string]string { return map[string]string{"cluster": `pa"ris`, "env": "live"} },
+	}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, err := paris.Past(t.Context(), store.Span{Cluster: "main", From: from, To: from.Add(time.Hour), Step: time.Hour, Aggregate: store.Max})
+	if err != nil || len(own.Labels) != 1 || len(own.Rows) != 1 || own.Rows[0].Sums[store.Size].Last != 100 {
+		t.Errorf("for one of two sites: %+v %v", own, err)
+	}
+
 	// A part of its storage that does not respond.
 	if err := os.WriteFile(dir+"/prometheus.yml", []byte("remote_read: [{url: 'http://"+freeport.For(t)+"', read_recent: true}]"), 0o600); err != nil {
 		t.Fatal(err)
@@ -181,7 +201,7 @@ func TestLogin(t *testing.T) {
 		fmt.Fprintf(w, `{"status":"success","data":{"resultType":%q,"result":[]}}`, kind)
 	}))
 	defer server.Close()
-	reader, err := New(config.Prometheus{URL: server.URL, TokenFile: token, Tenant: "team"}, slog.New(slog.DiscardHandler))
+	reader, err := New(config.Prometheus{URL: server.URL, TokenFile: token, Tenant: "team"}, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +241,7 @@ func TestOtherServers(t *testing.T) {
 		},
 	} {
 		server := httptest.NewServer(handler)
-		reader, err := New(config.Prometheus{URL: server.URL, TokenFile: token}, slog.New(slog.DiscardHandler))
+		reader, err := New(config.Prometheus{URL: server.URL, TokenFile: token}, nil, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,50 @@
+package benchmark
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// A push fails if a metric has a label of its grouping key.
+func TestPushedLabelsAreTaken(t *testing.T) {
+	for _, m := range slices.Concat(outcomeMetrics(true, time.Time{}, 0), resultMetrics(Report{})) {
+		if m.label != "" && !slices.Contains(config.TakenLabels, m.label) {
+			t.Errorf("config.TakenLabels lacks %s, a label of %s", m.label, m.name)
+		}
+	}
+}
+
+func TestTwoSitesShareAPushgateway(t *testing.T) {
+	shared, read := gateway(t)
+	report := sampleReport()
+	at := func(site string, interval time.Duration) Gateway {
+		g := shared
+		g.Interval, g.Naming = interval, &config.Naming{
+			Site:     promql.Site{ClusterLabel: "etcd", Keep: []string{"cluster", "team"}},
+			LabelsOf: func(string) map[string]string { return map[string]string{"cluster": site, "env": "live"} },
+		}
+		return g
+	}
+
+	// The runs without an interval must each find that of their own site.
+	for _, g := range []Gateway{at("eu/paris", time.Hour), at("new york", time.Minute), at("eu/paris", 0), at("new york", 0)} {
+		etcdtest.OK(t, g.Push(t.Context(), report, true))
+	}
+	const rest = `,etcd="prod/eu 1",instance="",job="etcd-monitor-benchmark",type="write"} `
+	const paris, york = intervalMetric + `{cluster="eu/paris"` + rest + "3600\n", intervalMetric + `{cluster="new york"` + rest + "60\n"
+	if got := read("/metrics"); !strings.Contains(got, paris) || !strings.Contains(got, york) {
+		t.Errorf("want %s and %s in:\n%s", paris, york, got)
+	}
+
+	etcdtest.OK(t, at("eu/paris", 0).Delete(t.Context(), report.Cluster, report.Type))
+	etcdtest.Eventually(t, time.Minute, "the results of only one site to be deleted", func() bool {
+		got := read("/metrics")
+		return !strings.Contains(got, "paris") && strings.Contains(got, york)
+	})
+}

@@ -1,0 +1,84 @@
+package alert
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Silence is a silence in Alertmanager, with the same JSON representation.
+type Silence struct {
+	ID     string `json:"id"`
+	Status struct {
+		State string `json:"state"` // active, pending or expired
+	} `json:"status"`
+	Comment   string    `json:"comment"`
+	CreatedBy string    `json:"createdBy"`
+	StartsAt  time.Time `json:"startsAt"`
+	EndsAt    time.Time `json:"endsAt"`
+	UpdatedAt time.Time `json:"updatedAt"`
+	Matchers  []Matcher `json:"matchers"`
+
+	naming *config.Naming
+}
+
+// Matcher is a condition of a silence.
+type Matcher struct {
+	Name    string `json:"name"`
+	Value   string `json:"value"`
+	IsRegex bool   `json:"isRegex"`
+	IsEqual *bool  `json:"isEqual"` // nil means true
+}
+
+// Operator returns one of =, !=, =~ and !~.
+func (m Matcher) Operator() string {
+	equal := m.IsEqual == nil || *m.IsEqual
+	switch {
+	case equal && m.IsRegex:
+		return "=~"
+	case equal:
+		return "="
+	case m.IsRegex:
+		return "!~"
+	}
+	return "!="
+}
+
+func (m Matcher) matches(value string) bool {
+	found := m.Value == value
+	if m.IsRegex {
+		re, err := regexp.Compile("^(?:" + m.Value + ")$")
+		found = err == nil && re.MatchString(value)
+	}
+	return found == (m.IsEqual == nil || *m.IsEqual)
+}
+
+func (s *Silence) selectsClusters(m Matcher) bool { return m.Name == s.naming.Label() }
+
+// Concerns reports whether the silence selects clusters by name, and this one is among them. It is not
+// if the silence asks for the kept labels of another site.
+func (s *Silence) Concerns(cluster string) bool {
+	identity := s.naming.Identity(cluster)
+	excludes := func(m Matcher) bool {
+		value, known := identity[m.Name]
+		return known && !m.matches(value)
+	}
+	return slices.ContainsFunc(s.Matchers, s.selectsClusters) && !slices.ContainsFunc(s.Matchers, excludes)
+}
+
+// Cluster returns the only cluster that the silence concerns, or "" if it may concern others.
+func (s *Silence) Cluster() string {
+	for _, m := range s.Matchers {
+		if s.selectsClusters(m) && m.Operator() == "=" && s.Concerns(m.Value) {
+			return m.Value
+		}
+	}
+	return ""
+}
+
+// Conditions returns the matchers other than those for the name of the cluster.
+func (s *Silence) Conditions() []Matcher {
+	return slices.DeleteFunc(slices.Clone(s.Matchers), s.selectsClusters)
+}
