@@ -161,7 +161,7 @@ func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 	if err != nil {
 		return refused(t, err)
 	}
-	return []any{c, f.push.gateway(file.Benchmark().Pushgateway), f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
+	return []any{c, f.push.gateway(file), f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
 }
 
 // warningsOf returns the standard error of a command that ends before it does anything.
