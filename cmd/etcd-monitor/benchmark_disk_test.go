@@ -25,6 +25,7 @@ func usedByDisk(t *testing.T, flags []string) any {
 	if err != nil {
 		return err.Error()
 	}
+	to.gateway.Naming.LabelsOf = nil // Functions are never equal.
 	return []any{c, to, f.format, f.output, f.quiet}
 }
 

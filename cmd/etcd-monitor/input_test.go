@@ -147,7 +147,7 @@ func usedByServe(t *testing.T, flags []string) any {
 		return "a warning in the log"
 	}
 	o.File, o.Load = nil, nil
-	return []any{o, c.File.Logging()}
+	return []any{o, c.File.Logging(), c.File.Prometheus()}
 }
 
 func usedByBenchmark(t *testing.T, kind string, flags []string) any {
@@ -161,7 +161,9 @@ func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 	if err != nil {
 		return refused(t, err)
 	}
-	return []any{c, f.push.gateway(file), f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
+	gateway := f.push.gateway(file)
+	gateway.Naming.LabelsOf = nil // Functions are never equal.
+	return []any{c, gateway, f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
 }
 
 // warningsOf returns the standard error of a command that ends before it does anything.
@@ -193,6 +195,9 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 		}
 
 		before := used(t, v.name)
+		if !reflect.DeepEqual(before, used(t, v.name)) {
+			t.Errorf("%s differs without any flag, so every flag would seem to have an effect", v.name)
+		}
 		for _, f := range flags {
 			if (cli.NoEffect{Flags: readDirectly[v.name]}).Covers(f.Name) {
 				continue
