@@ -32,12 +32,14 @@ tests:
   - input_series:
       - {series: 'apiserver_request_total{cluster="prod",resource="namespaces"}', values: '1'}
       - {series: 'apiserver_request_total{job="other",resource="namespaces"}', values: '1'}
+      - {series: 'apiserver_request_total{job=%[1]q,resource="namespaces"}', values: '1'}
     promql_expr_test:
-      - expr: sum by (cluster) (etcd_apiserver:quota_bytes)
+      - {expr: 'etcd_apiserver:configured_quota_bytes{cluster!=""}', exp_samples: []}
+      - expr: sum by (cluster, job) (etcd_apiserver:quota_bytes)
         exp_samples:
           - {value: 8589934592, labels: '{cluster="prod"}'}
-          - {value: 2147483648, labels: '{cluster="other"}'}
-          - {value: 1048576, labels: '{cluster=%q}'}
+          - {value: 2147483648, labels: '{job="other"}'}
+          - {value: 1048576, labels: '{job=%[1]q}'}
 `, odd))
 	promtool(t, "test", "rules", filepath.Join(dir, "test.yml"))
 }

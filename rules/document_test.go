@@ -50,6 +50,15 @@ In the tables, *after* is how long a condition must last before the alert fires.
 
 Labels never contain measured values.
 
+## Annotations
+
+| annotation | content |
+|---|---|
+| ` + "`summary`" + ` | The cluster and the fault, in one line. |
+| ` + "`description`" + ` | The figures, and the consequences. |
+| ` + "`command`" + ` | The first command to run, with [the variables of the runbooks](runbooks/README.md#before-the-first-command). Words in capitals are placeholders. |
+| ` + "`resolved`" + ` | The fault in the past tense, for the message that the alert has ended. |
+
 ## Thresholds
 
 Set thresholds in the configuration of etcd-monitor, not in the rule files. A reload applies them, and Prometheus reads them from the metric ` + "`etcd_monitor_threshold`" + `:
@@ -63,12 +72,12 @@ clusters:
     thresholds: {max_latency_ms: 50}    # for this one
 ` + "```" + `
 
-[Configuration](configuration.md#monitoring) lists all of them with their flags. The limits in ` + "`etcd-native.rules.yml`" + ` are fixed.
+[Configuration](configuration.md#monitoring) lists all of them with their flags. The native rules have their limits in the file: set ` + "`prometheus.native_limits`" + `, and render them again.
 `
 
 var sections = []struct{ file, about string }{
 	{exporterRules, "These are the exporter's rules. They require only the metrics of the exporter. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. It is on by default."},
-	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The label `via` is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires that etcd runs with `--metrics=extensive`."},
+	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. Recorded series then have the label `job` in place of `cluster`. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The label `via` is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires that etcd runs with `--metrics=extensive`."},
 	{apiServerRules, "These rules require only the metrics of the Kubernetes API server, and the quota of the database, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
 }
 

@@ -159,6 +159,9 @@ func duration(text string) time.Duration {
 	return time.Duration(d)
 }
 
+// rareEvents matches the counters whose steps the rules count, so that they must move by whole numbers.
+var rareEvents = regexp.MustCompile(`leader_changes|stalls_total`)
+
 var instanceLabel = regexp.MustCompile(`\binstance="[^"]*"`)
 
 // rescraped returns a test whose targets are scraped at another interval, each at its own
@@ -180,7 +183,11 @@ func rescraped(test string, every, steady, end time.Duration) string {
 		}
 		ticks := int64(crc32.ChecksumIEEE([]byte(instanceLabel.FindString(m[2])))) % int64(every/tick)
 		moment := time.Duration(ticks) * tick
-		out.WriteString(input(m[1], m[2], scrapes(every, moment, end, c.at)))
+		value := c.at
+		if rareEvents.MatchString(m[1]) {
+			value = func(at time.Duration) float64 { return math.Floor(c.at(at)) }
+		}
+		out.WriteString(input(m[1], m[2], scrapes(every, moment, end, value)))
 	}
 	return out.String()
 }

@@ -181,6 +181,7 @@ func (e *etcd) exposed(p *process, step, age int, set func(float64, string, ...s
 		set(v, name)
 	}
 	e.troubled(p, step, age, set)
+	set(1, "etcd_network_active_peers")
 	set(1, "etcd_server_id", "server_id", p.name)
 	set(1, "etcd_server_version", "server_version", p.version(step))
 	for name, per := range map[string]float64{"etcd_disk_wal_fsync": 750, "etcd_disk_backend_commit": 300} {

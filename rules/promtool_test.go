@@ -164,7 +164,7 @@ func needed(rules []rule, test string) []rule {
 				queries = append(queries, r.Expr)
 				for _, text := range r.Annotations {
 					if strings.Contains(text, "| query") {
-						queries = append(queries, text)
+						queries = append(queries, strings.ReplaceAll(text, `\"`, `"`))
 					}
 				}
 			}

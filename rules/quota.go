@@ -57,8 +57,9 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	for _, cluster := range slices.Sorted(maps.Keys(q)) {
 		expr := fmt.Sprintf("vector(%d)", q[cluster])
 		if cluster != "" {
+			// A label cluster would hide an external label of that name.
 			// In the replacement of label_replace, $ would refer to a group.
-			expr = fmt.Sprintf(`label_replace(%s, "cluster", %+q, "", "")`, expr, strings.ReplaceAll(cluster, "$", "$$"))
+			expr = fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, expr, strings.ReplaceAll(cluster, "$", "$$"))
 		}
 		series = append(series, expr)
 	}

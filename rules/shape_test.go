@@ -68,7 +68,7 @@ const exporterRules = "etcd-monitor.rules.yml"
 // exporterAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const exporterAlerts = `
-EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
+EtcdMetricsMissing EtcdMonitorNeverUp EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
 EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
 EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
 EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
@@ -228,6 +228,9 @@ var (
 	humane = regexp.MustCompile(`^\{\{[- ]*(?:\$value|\.Value) \| (?:humanize(?:1024|Duration|Percentage|Timestamp)?|printf "%\.[02]f")[- ]*\}\}$`)
 )
 
+// ofNoCluster matches the alerts that are about an exporter.
+var ofNoCluster = regexp.MustCompile(`^EtcdMonitor(Down|NeverUp|ConfigRejected|Watchdog|Storage)`)
+
 func TestAnnotations(t *testing.T) {
 	for file := range origins {
 		for _, r := range rulesOf(t, file) {
@@ -235,14 +238,18 @@ func TestAnnotations(t *testing.T) {
 				continue
 			}
 			names := slices.Sorted(maps.Keys(r.Annotations))
-			if !slices.Equal(names, []string{"dashboard_url", "description", "runbook_url", "summary"}) {
+			expected := []string{"command", "dashboard_url", "description", "resolved", "runbook_url", "summary"}
+			if r.Labels["severity"] == "none" {
+				expected = []string{"dashboard_url", "description", "runbook_url", "summary"}
+			}
+			if !slices.Equal(names, expected) {
 				t.Errorf("%s: annotations %v", r.Alert, names)
 			}
 			if got := r.Annotations["runbook_url"]; got != runbooks+docs.RunbookName(r.Alert)+".md" {
 				t.Errorf("%s: runbook_url %q", r.Alert, got)
 			}
 			want := "/d/" + dashboardOf[file]
-			if r.Alert != "EtcdMonitorDown" && r.Alert != "EtcdMonitorConfigRejected" && r.Alert != "EtcdMonitorWatchdog" && !strings.HasPrefix(r.Alert, "EtcdMonitorStorage") { // of no cluster
+			if !ofNoCluster.MatchString(r.Alert) {
 				want += "?var-cluster={{ $labels.cluster | urlquery }}"
 			}
 			if got := r.Annotations["dashboard_url"]; got != want {

@@ -50,6 +50,8 @@ tests:
               description: >-
                 The benchmark write of prod last ran 2h 10m 0s ago, more than twice its interval. A drop in
                 performance would go unnoticed.
+              resolved: The benchmark write of etcd cluster prod was overdue.
+              command: kubectl get cronjobs,jobs -A | grep benchmark
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

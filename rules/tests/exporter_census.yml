@@ -43,5 +43,7 @@ tests:
               description: >-
                 In the last backup of prod, admissionreports.kyverno.io and its old revisions took 50% of the
                 database quota.
+              resolved: The database of etcd cluster prod was filled by admissionreports.kyverno.io.
+              command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

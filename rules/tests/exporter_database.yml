@@ -47,10 +47,12 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, alarm: CORRUPT, severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: Alarm CORRUPT is active in etcd cluster prod, raised for all members.
+              summary: The alarm CORRUPT is active in etcd cluster prod.
               description: >-
-                The alarm CORRUPT is raised for all members of prod. etcd rejects writes until the cause is fixed and the
-                alarm is disarmed.
+                The alarm CORRUPT is raised for all members of prod. The members hold different data. The whole cluster
+                rejects writes until the cause is fixed and the alarm is disarmed.
+              resolved: The alarm CORRUPT was active in etcd cluster prod.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -99,6 +101,8 @@ tests:
               description: >-
                 The database of m1 in prod has used 80% of its quota. At 100 % etcd raises the alarm NOSPACE and
                 rejects writes.
+              resolved: The database of member m1 of etcd cluster prod was close to its quota.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -4,27 +4,27 @@ group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-mo
 evaluation_interval: 1m
 
 tests:
-  # With two samples within an hour, half an hour apart, increase() returns twice
+  # With two samples within an hour, half an hour apart, increase() would return twice
   # the difference.
-  - name: half a leader change above the limit
+  - name: as many leader changes as the limit are allowed
     interval: 30m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_cluster_up{cluster="on",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_cluster_up{cluster="above",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_cluster_up{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
-      - {series: 'etcd_monitor_threshold{cluster="below",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3.53x2'}
+      - {series: 'etcd_monitor_threshold{cluster="below",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '5x2'}
       - {series: 'etcd_monitor_cluster_voters{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '10 10 12'}
-      - {series: 'etcd_monitor_threshold{cluster="on",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3.5x2'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '10 10 14'}
+      - {series: 'etcd_monitor_threshold{cluster="on",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '4x2'}
       - {series: 'etcd_monitor_cluster_voters{cluster="on",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="on",instance="a:8080",job="etcd-monitor"}', values: '10 10 12'}
-      - {series: 'etcd_monitor_threshold{cluster="above",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3.47x2'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="on",instance="a:8080",job="etcd-monitor"}', values: '10 10 14'}
+      - {series: 'etcd_monitor_threshold{cluster="above",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
       - {series: 'etcd_monitor_cluster_voters{cluster="above",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="above",instance="a:8080",job="etcd-monitor"}', values: '10 10 12'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="above",instance="a:8080",job="etcd-monitor"}', values: '10 10 14'}
       # Two members have the same limit as three. The increase is 3.
       - {series: 'etcd_monitor_cluster_voters{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '2x2'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '10 10 11.5'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '10 10 13'}
     promql_expr_test:
       - {eval_time: 1h, expr: 'count by (cluster) (ALERTS{alertname="EtcdLeaderFlapping"})', exp_samples: [{value: 1, labels: '{cluster="above"}'}]}
 

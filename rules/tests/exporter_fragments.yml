@@ -33,5 +33,7 @@ tests:
             exp_annotations:
               summary: More than half of the database of m1 in etcd cluster prod is free space.
               description: Defragmenting m1 in prod would free 7.367GiB, which counts towards the quota until then.
+              resolved: Much of the database of member m1 of etcd cluster prod was free space.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -39,6 +39,8 @@ tests:
               description: >-
                 The certificate CN=monitor (/etc/etcd/client.pem) of prod expires in 1d 23h 49m 0s. TLS connections
                 fail with an expired certificate.
+              resolved: A certificate of etcd cluster prod was about to expire, or had expired.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -57,6 +59,8 @@ tests:
               description: >-
                 The certificate CN=m1 (https://m1:2379) of prod has expired. TLS connections fail with an expired
                 certificate.
+              resolved: A certificate of etcd cluster prod was about to expire, or had expired.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -98,6 +102,8 @@ tests:
               description: >-
                 Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail
                 without an alert. Not monitored now: prod.
+              resolved: etcd-monitor a:8080 was down.
+              command: curl -sS $MONITOR/-/healthy
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -150,6 +156,8 @@ tests:
               description: >-
                 The database of m1 in prod has used 99% of its quota. At 100 % etcd raises the alarm NOSPACE and rejects
                 writes. Act now.
+              resolved: The database of member m1 of etcd cluster prod had almost reached its quota.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -250,6 +258,8 @@ tests:
               description: >-
                 Prometheus cannot scrape etcd-monitor at node-1. Every cluster that it monitors is still monitored by
                 another etcd-monitor.
+              resolved: etcd-monitor node-1 was down.
+              command: curl -sS $MONITOR/-/healthy
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
 

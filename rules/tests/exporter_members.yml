@@ -33,7 +33,9 @@ tests:
               summary: Member m2 of etcd cluster prod is down.
               description: >-
                 m2 of prod has not responded for more than three minutes (http://m2:2379: refused).
-                Until it is back, the cluster's failure tolerance is 0.
+                One more failure would cost the cluster its quorum.
+              resolved: Member m2 of etcd cluster prod was down.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -122,6 +124,9 @@ tests:
                 https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused), so it is not
                 known which member of prod it belongs to. Either that member is down or never joined, or the address in the
                 configuration is out of date.
+                One more failure may cost the cluster its quorum.
+              resolved: The endpoint https://etcd-3.example:2379 of etcd cluster prod did not respond.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -246,5 +251,7 @@ tests:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
                 m1 of prod restarted 4 times within an hour. It may run out of memory, or fail its liveness probe.
+              resolved: Member m1 of etcd cluster prod restarted repeatedly.
+              command: journalctl -u etcd --since=-2h | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

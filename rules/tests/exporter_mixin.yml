@@ -55,5 +55,7 @@ tests:
               description: >-
                 On m1 of prod, 0.13 requests per second take more than 100ms to apply. Large range requests and
                 transactions are the usual cause; the member's log shows them.
+              resolved: Member m1 of etcd cluster prod was slow to apply requests.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -58,6 +58,8 @@ tests:
               description: >-
                 Only 2 of 3 voting members of no tolerance serve linearizable reads. One more failure would cost the
                 cluster its quorum.
+              resolved: Too few voting members of etcd cluster no tolerance were working.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=no+tolerance
 

@@ -35,6 +35,9 @@ tests:
               description: >-
                 m2 of prod responds to etcd-monitor but cannot serve linearizable reads: it sees no leader, or follows
                 an outdated one. Clients connected to it cannot write.
+                One more failure may cost the cluster its quorum.
+              resolved: Member m2 of etcd cluster prod was cut off from its peers.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

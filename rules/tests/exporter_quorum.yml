@@ -63,6 +63,8 @@ tests:
               description: >-
                 No voting member of prod can serve a linearizable read, so writes fail too. Voting members up: 1,
                 needed for a quorum: 2, down: m2, m3.
+              resolved: etcd cluster prod had lost its quorum.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -104,6 +106,8 @@ tests:
               description: >-
                 etcd-monitor cannot reach any endpoint of a "b" {c} (refused: 2). Either the cluster is down, or the
                 network between etcd-monitor and the cluster is.
+              resolved: etcd cluster a "b" {c} was unreachable.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=a+%22b%22+%7Bc%7D
 
@@ -149,6 +153,8 @@ tests:
               description: >-
                 Only 2 of 3 voting members of prod serve linearizable reads. One more failure would cost the cluster
                 its quorum.
+              resolved: Too few voting members of etcd cluster prod were working.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -202,5 +208,7 @@ tests:
               description: >-
                 Only 3 of 5 voting members of five serve linearizable reads. Fewer members are up than
                 min_available_nodes requires.
+              resolved: Too few voting members of etcd cluster five were working.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=five

@@ -25,6 +25,8 @@ tests:
             exp_annotations:
               summary: The remediation policy fragmentation proposes a remedy for etcd cluster prod.
               description: The conditions of the policy fragmentation hold for prod. The page of the cluster shows the steps, and the command that carries them out.
+              resolved: The remediation policy fragmentation proposed a remedy for etcd cluster prod.
+              command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -48,6 +50,8 @@ tests:
             exp_annotations:
               summary: The remediation policy nospace could not repair etcd cluster prod.
               description: The last remedy of the policy nospace for prod has failed. The page of the cluster shows why.
+              resolved: The remediation policy nospace failed to repair etcd cluster prod.
+              command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -72,5 +76,7 @@ tests:
             exp_annotations:
               summary: An operation has held the lock of etcd cluster prod for more than 15 minutes.
               description: No other operation or remedy can start on prod. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
+              resolved: An operation held the lock of etcd cluster prod for too long.
+              command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -35,6 +35,8 @@ tests:
             exp_annotations:
               summary: Too many requests to etcd cluster prod are failing.
               description: Within the last five minutes, 10% of the requests to prod failed; the limit is 5%.
+              resolved: Too many requests to etcd cluster prod were failing.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -29,6 +29,8 @@ tests:
               description: >-
                 For ten minutes, every attempt of etcd-monitor a:8080 (job monitoring) to write to its database has failed.
                 History waits in memory; when that is full, the oldest is lost.
+              resolved: etcd-monitor a:8080 was unable to write history to its database.
+              command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -56,6 +58,8 @@ tests:
               description: >-
                 etcd-monitor a:8080 (job monitoring) dropped 30 rows of history in the last 15 minutes: its database takes them
                 too slowly, or not at all.
+              resolved: etcd-monitor a:8080 was losing history.
+              command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -82,5 +86,7 @@ tests:
               description: >-
                 Only 384MiB are free where etcd-monitor a:8080 (job monitoring) keeps its history. Once the disk is full,
                 no more history is stored.
+              resolved: The disk with the history of etcd-monitor a:8080 was nearly full.
+              command: df -h /var/lib/etcd-monitor
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
               dashboard_url: /d/etcd-monitor-cluster

@@ -28,7 +28,7 @@ tests:
       - {series: 'etcd_monitor_scrape_duration_seconds{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0.1x25'}
     promql_expr_test:
       - eval_time: 24m
-        expr: count by (alertname) (ALERTS{alertstate="firing",alertname!~"EtcdMonitor(Watchdog|Down)"})
+        expr: count by (alertname) (ALERTS{alertstate="firing",alertname!~"EtcdMonitor(Watchdog|Down)|EtcdMetricsMissing"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdSplitBrain"}'}
           - {value: 1, labels: '{alertname="EtcdClusterIDMismatch"}'}

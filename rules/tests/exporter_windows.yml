@@ -5,8 +5,7 @@ group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-mo
 evaluation_interval: 1m
 
 tests:
-  # Three changes, which increase() extrapolates to four. With five voting members,
-  # that is allowed.
+  # With five voting members, four changes are allowed.
   - name: the cluster size is kept for an hour, like the leader changes
     interval: 15m
     input_series:
@@ -14,15 +13,15 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
       - {series: 'etcd_monitor_cluster_up{cluster="disputed",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
       - {series: 'etcd_monitor_cluster_up{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '10x4 13x1'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
       - {series: 'etcd_monitor_cluster_voters{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '_ _ _ 3 _x3'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '10x4 13x1'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
       - {series: 'etcd_monitor_cluster_voters{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '3 _x6'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="disputed",instance="a:8080",job="etcd-monitor"}', values: '10x4 13x1'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="disputed",instance="b:8080",job="etcd-monitor"}', values: '10x4 13x1'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="disputed",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="disputed",instance="b:8080",job="etcd-monitor"}', values: '10x4 14x1'}
       - {series: 'etcd_monitor_cluster_voters{cluster="disputed",instance="a:8080",job="etcd-monitor"}', values: '3x6'}
       - {series: 'etcd_monitor_cluster_voters{cluster="disputed",instance="b:8080",job="etcd-monitor"}', values: '5x6'}
-      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '10x4 13x1'}
+      - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '10x6'}
       - {series: 'etcd_monitor_cluster_voters{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '3x6'}
     promql_expr_test:

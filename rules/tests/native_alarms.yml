@@ -2,15 +2,20 @@
 rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 30s
 tests:
-  - name: an alarm ends with the first successful put, and only with that
+  - name: an alarm ends when its count falls, or with the first successful put
     interval: 30s
     input_series:
       # Raised three times at 5m, disarmed at 10m, and a single put at 10m30s.
       - {series: 'etcd_debugging_server_alarms{cluster="one-put",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x9 2x140'}
       - {series: 'etcd_mvcc_put_total{cluster="one-put",instance="1",job="etcd"}', values: '0+5x10 50x10 51x140'}
-      # The same, without a put.
-      - {series: 'etcd_debugging_server_alarms{cluster="no-put",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x9 2x140'}
+      # The same, but it was also raised between those two scrapes, with and without a put.
+      - {series: 'etcd_debugging_server_alarms{cluster="hidden",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x150'}
+      - {series: 'etcd_mvcc_put_total{cluster="hidden",instance="1",job="etcd"}', values: '0+5x10 50x10 51x140'}
+      - {series: 'etcd_debugging_server_alarms{cluster="no-put",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x150'}
       - {series: 'etcd_mvcc_put_total{cluster="no-put",instance="1",job="etcd"}', values: '0+5x10 50x150'}
+      # Disarmed, and no client writes.
+      - {series: 'etcd_debugging_server_alarms{cluster="idle",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x9 2x140'}
+      - {series: 'etcd_mvcc_put_total{cluster="idle",instance="1",job="etcd"}', values: '0+5x10 50x150'}
       # Disarmed, with a put before the next scrape.
       - {series: 'etcd_debugging_server_alarms{cluster="at-once",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x9 2x140'}
       - {series: 'etcd_mvcc_put_total{cluster="at-once",instance="1",job="etcd"}', values: '0+5x10 50x9 51x141'}
@@ -31,11 +36,13 @@ tests:
         exp_samples:
           - {labels: '{cluster="again"}', value: 1}
           - {labels: '{cluster="at-once"}', value: 1}
+          - {labels: '{cluster="hidden"}', value: 1}
+          - {labels: '{cluster="idle"}', value: 1}
           - {labels: '{cluster="no-put"}', value: 1}
           - {labels: '{cluster="one-put"}', value: 1}
           - {labels: '{cluster="restarted"}', value: 1}
           - {labels: '{cluster="unseen"}', value: 1}
-      # keep_firing_for is over. The alert has ended wherever there was a put.
+      # keep_firing_for is over. The alert has ended wherever there was a fall or a put.
       - {<<: *firing, eval_time: 14m30s, exp_samples: [{labels: '{cluster="no-put"}', value: 1}]}
       - {<<: *firing, eval_time: 30m, exp_samples: [{labels: '{cluster="again"}', value: 1}, {labels: '{cluster="no-put"}', value: 1}]}
       - {<<: *firing, eval_time: 40m30s, exp_samples: [{labels: '{cluster="again"}', value: 1}, {labels: '{cluster="no-put"}', value: 1}, {labels: '{cluster="restarted"}', value: 1}]}
@@ -73,7 +80,7 @@ tests:
     promql_expr_test:
       - eval_time: 30m
         expr: sort(count by (server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"}))
-        exp_samples: [{labels: '{alarm="NOSPACE",server_id="11"}', value: 1}, {labels: '{alarm="NOSPACE",server_id="aa"}', value: 1}, {labels: '{alarm="CORRUPT",server_id="aa"}', value: 1}]
+        exp_samples: [{labels: '{alarm="NOSPACE",server_id="11"}', value: 1}, {labels: '{alarm="CORRUPT",server_id="aa"}', value: 1}]
       # Only targets with an alarm have this record.
       - eval_time: 30m
         expr: etcd_server:puts_at_alarm

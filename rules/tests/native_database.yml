@@ -35,6 +35,8 @@ tests:
               description: >-
                 The database of 10.0.0.1:2379 of east has used 80.1% of its quota. At 100 % the whole cluster rejects
                 writes.
+              resolved: The database of member 10.0.0.1:2379 of etcd cluster east was close to its quota.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
@@ -42,6 +44,8 @@ tests:
               summary: The database of member m1 of etcd cluster prod is close to its quota (85%).
               description: >-
                 The database of m1 of prod has used 85% of its quota. At 100 % the whole cluster rejects writes.
+              resolved: The database of member m1 of etcd cluster prod was close to its quota.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -137,18 +141,22 @@ tests:
         exp_alerts:
           - exp_labels: {alarm: "NOSPACE", cluster: "east", server_id: "aa", severity: critical, origin: native, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: Alarm NOSPACE is active in etcd cluster east.
+              summary: The database of etcd cluster east is full.
               description: >-
-                Member aa of east has raised the alarm NOSPACE. The whole cluster rejects writes until the cause is
-                fixed and the alarm is disarmed.
+                Member aa of east has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
+                until the cause is fixed and the alarm is disarmed.
+              resolved: The database of etcd cluster east was full.
+              command: etcd-monitor ctl repair nospace
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {alarm: "NOSPACE", cluster: "prod", server_id: "aa", via: "proxy", severity: critical, origin: native, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: Alarm NOSPACE is active in etcd cluster prod.
+              summary: The database of etcd cluster prod is full.
               description: >-
-                Member aa of prod has raised the alarm NOSPACE. The whole cluster rejects writes until the cause is
-                fixed and the alarm is disarmed.
+                Member aa of prod has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
+                until the cause is fixed and the alarm is disarmed.
+              resolved: The database of etcd cluster prod was full.
+              command: etcd-monitor ctl repair nospace
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

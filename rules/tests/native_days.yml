@@ -29,12 +29,16 @@ tests:
             exp_annotations:
               summary: The number of keys in etcd cluster east has doubled within a day.
               description: east has 100k keys, more than twice as many as a day ago.
+              resolved: etcd cluster east had many more keys than a day before.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: info, origin: native, kind: keys_growth, type: disk_usage}
             exp_annotations:
               summary: The number of keys in etcd cluster prod has doubled within a day.
               description: prod has 100k keys, more than twice as many as a day ago.
+              resolved: etcd cluster prod had many more keys than a day before.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -55,7 +59,7 @@ tests:
       - {series: 'etcd_debugging_mvcc_watcher_total{instance="10.0.0.2:2379",job="east"}', values: '4000x289 10000x270'}
       - {series: 'etcd_debugging_mvcc_watcher_total{instance="10.0.0.3:2379",job="east"}', values: '5001x289 10002x270'}
       - {series: 'etcd_debugging_mvcc_watcher_total{instance="10.0.0.4:2379",job="east"}', values: '8000x289 15000x270'}
-      - {series: 'etcd_debugging_mvcc_watcher_total{instance="10.0.0.5:2379",job="east"}', values: '_x100 20000x400'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{instance="10.0.0.5:2379",job="east"}', values: '_x100 20000x460'}
     promql_expr_test:
       - {eval_time: 24h20m, expr: 'ALERTS{alertname="EtcdServerWatcherExplosion",alertstate="firing",severity="warning"}', exp_samples: []}
       - eval_time: 24h25m
@@ -72,12 +76,16 @@ tests:
             exp_annotations:
               summary: The number of watchers on member 10.0.0.1:2379 of etcd cluster east has doubled within a day.
               description: 10.0.0.1:2379 of east has 10k watchers, more than twice as many as a day ago.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east had many more watchers than a day before.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: watcher_explosion, type: resource}
             exp_annotations:
               summary: The number of watchers on member m1 of etcd cluster prod has doubled within a day.
               description: m1 of prod has 10k watchers, more than twice as many as a day ago.
+              resolved: Member m1 of etcd cluster prod had many more watchers than a day before.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -116,6 +124,8 @@ tests:
               description: >-
                 Members of east have been running 2 different versions of etcd for more than 24 hours. An upgrade was
                 probably left unfinished.
+              resolved: The members of etcd cluster east were running different versions.
+              command: etcdctl endpoint status --cluster -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: info, origin: native, kind: version_skew, type: version}
@@ -124,5 +134,7 @@ tests:
               description: >-
                 Members of prod have been running 2 different versions of etcd for more than 24 hours. An upgrade was
                 probably left unfinished.
+              resolved: The members of etcd cluster prod were running different versions.
+              command: etcdctl endpoint status --cluster -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -3,14 +3,14 @@ rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 1m
 
 tests:
-  # With two samples within an hour, half an hour apart, increase() returns twice
+  # With two samples within an hour, half an hour apart, increase() would return twice
   # the difference.
-  - name: half a leader change above the limit is allowed
+  - name: as many leader changes as the limit are allowed
     interval: 30m
     input_series:
-      - {series: 'etcd_server_leader_changes_seen_total{cluster="at",job="etcd",instance="1"}', values: '10 10 11.75'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="at",job="etcd",instance="1"}', values: '10 10 13'}
       - {series: 'etcd_server_id{cluster="at",job="etcd",instance="1",server_id="11"}', values: '1x2'}
-      - {series: 'etcd_server_leader_changes_seen_total{cluster="above",job="etcd",instance="1"}', values: '10 10 11.76'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="above",job="etcd",instance="1"}', values: '10 10 14'}
       - {series: 'etcd_server_id{cluster="above",job="etcd",instance="1",server_id="21"}', values: '1x2'}
     promql_expr_test:
       - {eval_time: 1h, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerLeaderFlapping"})', exp_samples: [{labels: '{cluster="above"}', value: 1}]}
@@ -78,5 +78,7 @@ tests:
               description: >-
                 The 99th percentile latency of WAL syncs on 1 of c is 2s. A leader that is blocked for that long gets
                 replaced. Expect leader elections and failed writes.
+              resolved: The disk of member 1 of etcd cluster c was slow enough to cause elections.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c

@@ -41,6 +41,8 @@ tests:
               description: >-
                 At the growth rate of the last six hours, the data of 10.0.0.1:2379 of east will reach 1.021kiB within
                 a day, more than the quota.
+              resolved: The database of member 10.0.0.1:2379 of etcd cluster east was filling up.
+              command: etcd-monitor ctl census --live=30s
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
@@ -49,6 +51,8 @@ tests:
               description: >-
                 At the growth rate of the last six hours, the data of m1 of prod will reach 1013B within a day, more
                 than the quota.
+              resolved: The database of member m1 of etcd cluster prod was filling up.
+              command: etcd-monitor ctl census --live=30s
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -111,12 +115,16 @@ tests:
             exp_annotations:
               summary: More than half of the database of member 10.0.0.1:2379 of etcd cluster east is free space.
               description: Defragmenting 10.0.0.1:2379 of east would free 210MiB.
+              resolved: Much of the database of member 10.0.0.1:2379 of etcd cluster east was free space.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
             exp_annotations:
               summary: More than half of the database of member m1 of etcd cluster prod is free space.
               description: Defragmenting m1 of prod would free 270MiB.
+              resolved: Much of the database of member m1 of etcd cluster prod was free space.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -168,6 +176,8 @@ tests:
               summary: Leases are piling up in etcd cluster east.
               description: >-
                 east has 102k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+              resolved: Leases were piling up in etcd cluster east.
+              command: etcdctl lease list | head -1
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: lease_explosion, type: resource}
@@ -175,5 +185,7 @@ tests:
               summary: Leases are piling up in etcd cluster prod.
               description: >-
                 prod has 103.2k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+              resolved: Leases were piling up in etcd cluster prod.
+              command: etcdctl lease list | head -1
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -44,6 +44,8 @@ tests:
               description: >-
                 The 99th percentile latency of WAL syncs on 10.0.0.1:2379 of east is 110ms. Below 10ms is healthy.
                 Every write waits for a sync.
+              resolved: The disk of member 10.0.0.1:2379 of etcd cluster east was slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -52,6 +54,8 @@ tests:
               description: >-
                 The 99th percentile latency of WAL syncs on m1 of prod is 110ms. Below 10ms is healthy. Every write
                 waits for a sync.
+              resolved: The disk of member m1 of etcd cluster prod was slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -126,12 +130,16 @@ tests:
               description: >-
                 The 99th percentile latency of database commits on 10.0.0.1:2379 of east is 260ms. Below 25ms is
                 healthy.
+              resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
             exp_annotations:
               summary: Database commits on member m1 of etcd cluster prod are slow.
               description: The 99th percentile latency of database commits on m1 of prod is 260ms. Below 25ms is healthy.
+              resolved: Database commits on member m1 of etcd cluster prod were slow.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -188,6 +196,8 @@ tests:
               description: >-
                 The 99th percentile round-trip time from 10.0.0.1:2379 of east to the member with the ID bb is 160ms.
                 The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+              resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
@@ -196,6 +206,8 @@ tests:
               description: >-
                 The 99th percentile round-trip time from m1 of prod to the member with the ID bb is 160ms. The
                 heartbeat interval is 100ms by default and must not be shorter than a round trip.
+              resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -225,6 +237,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east sent 5.5 heartbeats too late within five minutes: its disk or CPU cannot keep
                 up. Followers may elect a new leader.
+              resolved: Leader 10.0.0.1:2379 of etcd cluster east was sending heartbeats too late.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
@@ -233,6 +247,8 @@ tests:
               description: >-
                 m1 of prod sent 11 heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers
                 may elect a new leader.
+              resolved: Leader m1 of etcd cluster prod was sending heartbeats too late.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -262,6 +278,8 @@ tests:
               description: >-
                 Within five minutes, 10.0.0.1:2379 of east waited too long 6 times for the leader to confirm a
                 linearizable read.
+              resolved: Linearizable reads through member 10.0.0.1:2379 of etcd cluster east were slow.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -270,6 +288,8 @@ tests:
               description: >-
                 Within five minutes, m1 of prod waited too long 11 times for the leader to confirm a linearizable
                 read.
+              resolved: Linearizable reads through member m1 of etcd cluster prod were slow.
+              command: journalctl -u etcd --since=-30min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -297,12 +317,16 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is slow to apply requests.
               description: On 10.0.0.1:2379 of east, 0.11 requests per second take more than 100ms to apply.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was slow to apply requests.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_applies, type: high_latency}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow to apply requests.
               description: On m1 of prod, 0.21 requests per second take more than 100ms to apply.
+              resolved: Member m1 of etcd cluster prod was slow to apply requests.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -368,12 +392,16 @@ tests:
             exp_annotations:
               summary: Range requests to etcd cluster east are slow.
               description: The 99th percentile latency of Range requests to east is 1.1s.
+              resolved: Range requests to etcd cluster east were slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", method: "Range", via: "proxy", severity: warning, origin: native, kind: latency_high, type: high_latency}
             exp_annotations:
               summary: Range requests to etcd cluster prod are slow.
               description: The 99th percentile latency of Range requests to prod is 1.1s.
+              resolved: Range requests to etcd cluster prod were slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -419,12 +447,16 @@ tests:
             exp_annotations:
               summary: Txn requests to etcd cluster east are slow.
               description: The 99th percentile latency of Txn requests to east is 1.1s.
+              resolved: Txn requests to etcd cluster east were slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", method: "Txn", via: "proxy", severity: warning, origin: native, kind: latency_high, type: high_latency}
             exp_annotations:
               summary: Txn requests to etcd cluster prod are slow.
               description: The 99th percentile latency of Txn requests to prod is 1.1s.
+              resolved: Txn requests to etcd cluster prod were slow.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -35,6 +35,8 @@ tests:
               description: >-
                 A member of east saw 4 leader changes within an hour. Each change stops writes for seconds. The usual
                 causes are slow disks, CPU starvation and packet loss.
+              resolved: The leader of etcd cluster east changed too often.
+              command: journalctl -u etcd --since=-1h | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: leader_flapping, type: leader_election}
@@ -43,6 +45,8 @@ tests:
               description: >-
                 A member of prod saw 5 leader changes within an hour. Each change stops writes for seconds. The usual
                 causes are slow disks, CPU starvation and packet loss.
+              resolved: The leader of etcd cluster prod changed too often.
+              command: journalctl -u etcd --since=-1h | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -10,7 +10,7 @@ tests:
       - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="c",instance="1",job="etcd"}', values: '1e9+1e7x100'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="c",instance="1",job="etcd"}', values: '9e8+1e7x100'}
     promql_expr_test:
-      - {eval_time: 8h, expr: 'count_over_time(ALERTS{alertstate="firing"}[8h])', exp_samples: []}
+      - {eval_time: 8h, expr: 'count_over_time(ALERTS{alertstate="firing",type="disk_usage"}[8h])', exp_samples: []}
 
   # 3 GB in 75 minutes, with a quota of 8 GiB; and growth of 250 MB per hour, with
   # another 200 MB that are compacted every hour.

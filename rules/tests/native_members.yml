@@ -28,16 +28,18 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is down.'
               description: >-
-                Prometheus cannot scrape 10.0.0.1:2379 of east. If the member is down, the cluster tolerates one
-                failure less, and perhaps none.
+                Prometheus cannot scrape 10.0.0.1:2379 of east. One more failure may cost the cluster its quorum.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_down, type: cluster_health}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is down.
               description: >-
-                Prometheus cannot scrape m1 of prod. If the member is down, the cluster tolerates one failure less,
-                and perhaps none.
+                Prometheus cannot scrape m1 of prod. One more failure may cost the cluster its quorum.
+              resolved: Member m1 of etcd cluster prod was down.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -166,6 +168,9 @@ tests:
               description: >-
                 Members of east have a peer with the ID bb that is not a target of Prometheus. It was never started,
                 or it runs unmonitored and could fail without an alert.
+                One more failure may cost the cluster its quorum.
+              resolved: Member bb of etcd cluster east was not being scraped.
+              command: etcdctl member list -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", server_id: "bb", via: "proxy", severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -174,6 +179,9 @@ tests:
               description: >-
                 Members of prod have a peer with the ID bb that is not a target of Prometheus. It was never started,
                 or it runs unmonitored and could fail without an alert.
+                One more failure may cost the cluster its quorum.
+              resolved: Member bb of etcd cluster prod was not being scraped.
+              command: etcdctl member list -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -247,6 +255,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east has been a learner for more than an hour. A learner does not vote: until it is
                 promoted, it adds no fault tolerance.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was a learner for too long.
+              command: etcdctl endpoint status --cluster -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
@@ -255,6 +265,8 @@ tests:
               description: >-
                 m1 of prod has been a learner for more than an hour. A learner does not vote: until it is promoted, it
                 adds no fault tolerance.
+              resolved: Member m1 of etcd cluster prod was a learner for too long.
+              command: etcdctl endpoint status --cluster -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -294,6 +306,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east restarted 3 times within an hour. It may run out of memory, or fail its liveness
                 probe.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east restarted repeatedly.
+              command: journalctl -u etcd --since=-2h | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_restarting, type: cluster_health}
@@ -301,6 +315,8 @@ tests:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
                 m1 of prod restarted 4 times within an hour. It may run out of memory, or fail its liveness probe.
+              resolved: Member m1 of etcd cluster prod restarted repeatedly.
+              command: journalctl -u etcd --since=-2h | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -74,12 +74,12 @@ tests:
           - {labels: '{cluster="split",via="proxy",severity="warning"}', value: 1}
           - {labels: '{cluster="two",severity="warning"}', value: 1}
 
-  - name: half a leader change above the number of members fires, and half a round trip counts
+  - name: one leader change above the number of members fires, and half a round trip counts
     interval: 1m
     input_series:
-      - {series: 'etcd_server_leader_changes_seen_total{cluster="less",job="etcd",instance="1"}', values: '0+0.05783x90'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="less",job="etcd",instance="1"}', values: '0x40 3x49'}
       - {series: 'etcd_server_id{cluster="less",job="etcd",instance="1",server_id="11"}', values: '1x90'}
-      - {series: 'etcd_server_leader_changes_seen_total{cluster="more",job="etcd",instance="1"}', values: '0+0.05884x90'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="more",job="etcd",instance="1"}', values: '0x40 4x49'}
       - {series: 'etcd_server_id{cluster="more",job="etcd",instance="1",server_id="21"}', values: '1x90'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{cluster="more",job="etcd",instance="1",To="22"}', values: '0+0.1x90'}
       # Removed within ten minutes.

@@ -37,6 +37,8 @@ tests:
               description: >-
                 None of the voting members of east that can be scraped sees a leader, so there is no quorum. Writes
                 and linearizable reads fail.
+              resolved: etcd cluster east had lost its quorum.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -45,6 +47,8 @@ tests:
               description: >-
                 None of the voting members of prod that can be scraped sees a leader, so there is no quorum. Writes
                 and linearizable reads fail.
+              resolved: etcd cluster prod had lost its quorum.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -115,7 +119,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="c",instance="5",job="etcd"}', values: '1x3 0x40'}
       - {series: 'etcd_server_id{cluster="c",instance="5",job="etcd",server_id="5"}', values: '1x3 1x40'}
     promql_expr_test:
-      - {eval_time: 15m, expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerMemberNoLeader",instance="5"}'}]}
+      - {eval_time: 15m, expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",kind!="server_metrics_missing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerMemberNoLeader",instance="5"}'}]}
 
   - name: a learner that still reports a leader does not hide a lost quorum
     interval: 30s
@@ -185,6 +189,8 @@ tests:
                 Prometheus scraped voting members of east within the last hour, or still has them as targets, but none
                 of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
                 is.
+              resolved: etcd cluster east was unreachable.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
@@ -194,6 +200,8 @@ tests:
                 Prometheus scraped voting members of prod within the last hour, or still has them as targets, but none
                 of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
                 is.
+              resolved: etcd cluster prod was unreachable.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -281,6 +289,9 @@ tests:
               description: >-
                 Other members of east have a leader, but 10.0.0.1:2379 does not: it is cut off from its peers. Clients
                 connected to it cannot write.
+                One more failure may cost the cluster its quorum.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was cut off from its peers.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: network_partition, type: network_partition}
@@ -289,6 +300,9 @@ tests:
               description: >-
                 Other members of prod have a leader, but m1 does not: it is cut off from its peers. Clients connected
                 to it cannot write.
+                One more failure may cost the cluster its quorum.
+              resolved: Member m1 of etcd cluster prod was cut off from its peers.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -328,6 +342,9 @@ tests:
               description: >-
                 Other members of kube-etcd have a leader, but etcd-1 does not: it is cut off from its peers. Clients
                 connected to it cannot write.
+                One more failure may cost the cluster its quorum.
+              resolved: Member etcd-1 of etcd cluster kube-etcd was cut off from its peers.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=kube-etcd
 
@@ -370,6 +387,8 @@ tests:
               description: >-
                 2 members of east have been leaders at the same time for more than a minute. If both accept writes,
                 their data diverge.
+              resolved: etcd cluster east had more than one leader.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -378,6 +397,8 @@ tests:
               description: >-
                 2 members of prod have been leaders at the same time for more than a minute. If both accept writes,
                 their data diverge.
+              resolved: etcd cluster prod had more than one leader.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -442,6 +463,8 @@ tests:
               description: >-
                 2 members that are scraped as etcd are leaders. If they belong to different clusters, give each
                 cluster its own `cluster` label. Until then, one cluster hides that the other has lost its leader.
+              resolved: Several leaders were scraped under the name of etcd cluster etcd.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=etcd
 

@@ -30,6 +30,8 @@ tests:
               description: >-
                 At least 101 writes have been pending on 10.0.0.1:2379 of east for minutes: the leader cannot commit
                 them as fast as they arrive.
+              resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_pending, type: proposal_queue}
@@ -38,6 +40,8 @@ tests:
               description: >-
                 At least 105 writes have been pending on m1 of prod for minutes: the leader cannot commit them as fast
                 as they arrive.
+              resolved: Writes were queuing up on member m1 of etcd cluster prod.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -85,12 +89,16 @@ tests:
               description: >-
                 5.5 proposals through 10.0.0.1:2379 of east failed within five minutes, although the member has a
                 leader.
+              resolved: Writes through member 10.0.0.1:2379 of etcd cluster east were failing.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
             exp_annotations:
               summary: Writes through member m1 of etcd cluster prod are failing.
               description: 10 proposals through m1 of prod failed within five minutes, although the member has a leader.
+              resolved: Writes through member m1 of etcd cluster prod were failing.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -124,6 +132,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east has a backlog of 1.001k committed entries that it has not applied. At 5000 it
                 rejects writes.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east did not apply writes fast enough.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: apply_lag, type: proposal_queue}
@@ -132,6 +142,8 @@ tests:
               description: >-
                 m1 of prod has a backlog of 1.101k committed entries that it has not applied. At 5000 it rejects
                 writes.
+              resolved: Member m1 of etcd cluster prod did not apply writes fast enough.
+              command: journalctl -u etcd --since=-15min | etcd-monitor explain
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -162,6 +174,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east has repeatedly failed to send a snapshot to the member with the ID bb, which
                 cannot catch up without it.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east failed to send a snapshot to bb.
+              command: journalctl -u etcd | grep -E 'snapshot' | tail -20
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: snapshot_send_failing, type: proposal_queue}
@@ -170,5 +184,7 @@ tests:
               description: >-
                 m1 of prod has repeatedly failed to send a snapshot to the member with the ID bb, which cannot catch
                 up without it.
+              resolved: Member m1 of etcd cluster prod failed to send a snapshot to bb.
+              command: journalctl -u etcd | grep -E 'snapshot' | tail -20
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -70,6 +70,8 @@ tests:
               description: >-
                 1.5% of the requests to east are failing, and have been for long enough to use up 2 % of the month's
                 error budget (0.1 % of requests) within an hour.
+              resolved: Too many requests to etcd cluster east were failing.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
@@ -78,6 +80,8 @@ tests:
               description: >-
                 1.5% of the requests to prod are failing, and have been for long enough to use up 2 % of the month's
                 error budget (0.1 % of requests) within an hour.
+              resolved: Too many requests to etcd cluster prod were failing.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -40,12 +40,16 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is running out of file descriptors.
               description: 10.0.0.1:2379 of east has used 80.1% of its file descriptors. At 100 % it rejects connections.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was running out of file descriptors.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is running out of file descriptors.
               description: m1 of prod has used 85% of its file descriptors. At 100 % it rejects connections.
+              resolved: Member m1 of etcd cluster prod was running out of file descriptors.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -90,6 +94,8 @@ tests:
               description: >-
                 10.0.0.1:2379 of east uses 92% of the CPUs available to it. Heartbeats will soon be late, and the
                 cluster may lose its leader.
+              resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: cpu_high, type: resource}
@@ -98,6 +104,8 @@ tests:
               description: >-
                 m1 of prod uses 95% of the CPUs available to it. Heartbeats will soon be late, and the cluster may
                 lose its leader.
+              resolved: Member m1 of etcd cluster prod was short of CPU.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -126,6 +134,8 @@ tests:
               description: >-
                 At least 1 watchers on 10.0.0.1:2379 of east have been behind for minutes. The member keeps their
                 pending events in memory.
+              resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east did not keep up.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_watchers, type: resource}
@@ -134,5 +144,7 @@ tests:
               description: >-
                 At least 2 watchers on m1 of prod have been behind for minutes. The member keeps their pending events
                 in memory.
+              resolved: Watchers on member m1 of etcd cluster prod did not keep up.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -32,6 +32,8 @@ tests:
               description: >-
                 Within the last hours, 0.63% of the requests to east failed. At this rate, the month's error budget (0.1 % of
                 requests) is used up within days.
+              resolved: Over hours, too many requests to etcd cluster east failed.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
@@ -40,6 +42,8 @@ tests:
               description: >-
                 Within the last hours, 0.63% of the requests to prod failed. At this rate, the month's error budget (0.1 % of
                 requests) is used up within days.
+              resolved: Over hours, too many requests to etcd cluster prod failed.
+              command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -1,0 +1,82 @@
+# Figures and consequences that the texts look up.
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input]
+evaluation_interval: 1m
+
+tests:
+  - name: a full database
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_alarm_active{cluster="c",member="m1",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '1 1'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="c",member="m1",instance="a:8080",job="etcd-monitor"}', values: '2415919104x1'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="c",member="m2",instance="a:8080",job="etcd-monitor"}', values: '9415919104x1'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="c",member="m1",instance="a:8080",job="etcd-monitor"}', values: '2147483648x1'}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: group by (cluster) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="c"}'}
+    alert_rule_test:
+      - alertname: EtcdAlarmActive
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {cluster: c, alarm: NOSPACE, member: m1, origin: exporter, severity: critical, kind: alarm_active, type: system_alarm}
+            exp_annotations:
+              summary: The database of etcd cluster c is full.
+              description: >-
+                The alarm NOSPACE is raised for member m1 of c. The database is full: its size is 2.25GiB, and its
+                quota 2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+              resolved: The database of etcd cluster c was full.
+              command: etcd-monitor ctl repair nospace
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=c
+
+  - name: a member is down
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_up{cluster="five",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x5'}
+      - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="five",instance="a:8080",job="etcd-monitor"}', values: '1x5'}
+      - {series: 'etcd_monitor_member_up{cluster="three",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x5'}
+      - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="three",instance="a:8080",job="etcd-monitor"}', values: '0x5'}
+      - {series: 'etcd_monitor_member_up{cluster="two",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x5'}
+      - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '-1x5'}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: group by (cluster) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="five"}'}
+          - {value: 1, labels: '{cluster="three"}'}
+          - {value: 1, labels: '{cluster="two"}'}
+    alert_rule_test:
+      - alertname: EtcdMemberDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {cluster: five, member: m1, severity: warning, origin: exporter, kind: member_down, type: cluster_health}
+            exp_annotations:
+              summary: Member m1 of etcd cluster five is down.
+              description: >-
+                m1 of five has not responded for more than three minutes. The cluster would keep its quorum after
+                one more failure.
+              resolved: Member m1 of etcd cluster five was down.
+              command: etcd-monitor diagnose
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=five
+          - exp_labels: {cluster: three, member: m1, severity: warning, origin: exporter, kind: member_down, type: cluster_health}
+            exp_annotations:
+              summary: Member m1 of etcd cluster three is down.
+              description: >-
+                m1 of three has not responded for more than three minutes. One more failure would cost the cluster
+                its quorum.
+              resolved: Member m1 of etcd cluster three was down.
+              command: etcd-monitor diagnose
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=three
+          - exp_labels: {cluster: two, member: m1, severity: warning, origin: exporter, kind: member_down, type: cluster_health}
+            exp_annotations:
+              summary: Member m1 of etcd cluster two is down.
+              description: >-
+                m1 of two has not responded for more than three minutes. The cluster has lost its quorum.
+              resolved: Member m1 of etcd cluster two was down.
+              command: etcd-monitor diagnose
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=two
