@@ -19,8 +19,8 @@ import (
 )
 
 func addCheck(app *kingpin.Application) []verb {
-	check := app.Command("check", "Validate configuration files. All problems are listed, and the exit code is 1 if there are any.")
-	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check)}
+	check := app.Command("check", "Validate configuration files, or check a running Prometheus. All problems are listed. For files, the exit code is 1 if there are any.")
+	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check), addCheckPrometheus(check)}
 }
 
 // checkConfig validates a configuration exactly as serve does.

@@ -9,6 +9,7 @@ var examples = map[string]string{
 	"check config":       "etcd-monitor check config monitor.yml --print",
 	"check rules":        "etcd-monitor check rules etcd-monitor.rules.yml",
 	"check alertmanager": "etcd-monitor check alertmanager /etc/alertmanager/alertmanager.yml",
+	"check prometheus":   "etcd-monitor check prometheus http://localhost:9090 --alertmanager.url=http://localhost:9093",
 	"benchmark":          "etcd-monitor benchmark mixed --endpoints=localhost:2379 --duration=30s",
 	"benchmark write":    "etcd-monitor benchmark write --endpoints=localhost:2379 --rate=1000 --duration=30s",
 	"benchmark read":     "etcd-monitor benchmark read --endpoints=localhost:2379 --ops=100000 --serializable",

@@ -30,7 +30,7 @@ var flagSamples = map[string]string{
 	"storage.path": "history.db", "label": "a=b", "name": "a", "namespace": "a",
 	"dial-timeout": "20s", "health-check-interval": "20s", "metrics-interval": "20s", "collector.timeout": "20s", "collector.hash.interval": "20s",
 	"config.poll-interval": "20s", "duration": "20s", "warmup": "20s", "ramp": "20s", "timeout": "20s", "cleanup-timeout": "20s", "find-step": "20s",
-	"pushgateway.expected-interval": "20s",
+	"pushgateway.expected-interval": "20s", "allow-unchecked": "rules",
 
 	"prometheus.cluster-label": "a", "prometheus.keep-labels": "a", "prometheus.etcd-selector": `job="a"`,
 	"native-limit.db-quota-ratio-warning": "0.5", "native-limit.db-quota-ratio-critical": "0.9", "native-limit.keys-fall-ratio": "0.2",
@@ -69,7 +69,7 @@ var readDirectly = map[string]string{
 // arguments has what commands need to get as far as their warnings, and no further.
 var arguments = map[string]string{
 	"token": "a", "check rules": "absent", "check alertmanager": "absent", "benchmark compare": "absent absent", "render dashboards": "cluster",
-	"benchmark disk": "absent",
+	"benchmark disk": "absent", "check prometheus": "http://127.0.0.1:1",
 }
 
 func warned(stderr, flag string) bool {
@@ -100,6 +100,8 @@ func used(t *testing.T, command string, flags ...string) any {
 	switch {
 	case command == "serve", command == "check config":
 		return usedByServe(t, flags)
+	case command == "check prometheus":
+		return usedByCheckPrometheus(t, flags)
 	case command == "benchmark disk":
 		return usedByDisk(t, flags)
 	case word == "benchmark" && kind != "compare":

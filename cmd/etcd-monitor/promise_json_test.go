@@ -27,6 +27,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/internal/wiring"
 )
 
 // jsonCommand is a command of ctl that prints JSON, with an example of its use.
@@ -119,6 +120,7 @@ var jsonCommands = []jsonCommand{
 // promisedElsewhere has the commands that print JSON which another test records, with its package.
 var promisedElsewhere = map[string]string{
 	"benchmark": "benchmark", "diagnose": "internal/diagnose", "explain": "cmd/etcd-monitor", "export": "internal/store/sql",
+	"check prometheus": "cmd/etcd-monitor",
 }
 
 // withoutFields are the commands that print no JSON, or only in the format of another program.
@@ -155,7 +157,7 @@ func TestEveryCommandHasItsJSONPromised(t *testing.T) {
 	for _, name := range names {
 		verb, _, _ := strings.Cut(name, " ")
 		hasRow := slices.ContainsFunc(jsonCommands, func(c jsonCommand) bool { return "ctl "+c.name == name })
-		if name != "ctl" && !hasRow && promisedElsewhere[verb] == "" && !slices.Contains(withoutFields, name) {
+		if name != "ctl" && !hasRow && promisedElsewhere[verb]+promisedElsewhere[name] == "" && !slices.Contains(withoutFields, name) {
 			t.Errorf("%s: add it to jsonCommands, promisedElsewhere or withoutFields", name)
 		}
 	}
@@ -200,6 +202,7 @@ func TestPromiseOfJSON(t *testing.T) {
 		maps.Copy(fields, printed)
 	}
 	fields.AddJSON("explain", explain.Report{})
+	fields.AddJSON("check prometheus", wiring.Report{})
 	promise.Check(t, "json", fields)
 }
 

@@ -1,5 +1,3 @@
-// Package wiring knows which series the rules and dashboards need, and finds out whether a running
-// Prometheus has them.
 package wiring
 
 import (
@@ -14,9 +12,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/store"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
-
-// memberInfo has the ID of each member that the exporter knows.
-const memberInfo = "etcd_monitor_member_info"
 
 // Series returns the sorted names of all series that the rule sets record or read, also in annotations,
 // and that their dashboards and the history read.

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/wiring"
+)
+
+// checkPrometheus asks a running Prometheus whether our alerts can fire and reach a receiver.
+type checkPrometheus struct {
+	settings *settings
+	options  wiring.Options
+	format   string
+	timeout  time.Duration
+}
+
+func addCheckPrometheus(check *kingpin.CmdClause) verb {
+	cmd := check.Command("prometheus", "Ask a running Prometheus, Thanos, Mimir or VictoriaMetrics which targets are down, "+
+		"which rules are missing, which alerts cannot fire, and where critical alerts would go. This only reads. "+
+		"Exit codes: 0 no problem, 1 the check failed, 2 invalid flags, 3 warnings, 4 critical problems, 5 not all could be checked.")
+	return verb{name: cmd.FullCommand(), run: newCheckPrometheus(cmd).run}
+}
+
+func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
+	c := &checkPrometheus{settings: addSiteSettings(cmd, "prometheus")}
+	cmd.Arg("URL", "URL of the server, without /api/v1.").Required().StringVar(&c.options.Prometheus.URL)
+	cli.SetFlag(cmd, &c.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
+	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout of the whole check.", cli.Duration(time.Second)).NoEnvar()
+	cmd.Flag("allow-unchecked", "Do not exit with 5 if this cannot be checked: one of "+strings.Join(wiring.Subjects, ", ")+
+		". Can be repeated.").PlaceHolder("SUBJECT").NoEnvar().EnumsVar(&c.options.AllowUnchecked, wiring.Subjects...)
+	addServerFlags(cmd, "Prometheus", &c.options.Prometheus)
+
+	cmd.Flag("alertmanager.url", "Also check the routes and inhibition rules of this Alertmanager.").
+		PlaceHolder("URL").NoEnvar().StringVar(&c.options.Alertmanager.URL)
+	addServerFlags(cmd, "Alertmanager", &c.options.Alertmanager)
+	return c
+}
+
+// addServerFlags adds the flags for TLS and the login, which begin with the name of the program.
+func addServerFlags(cmd *kingpin.CmdClause, program string, s *wiring.Server) {
+	flag := func(name, value, help string) *kingpin.FlagClause {
+		return cmd.Flag(strings.ToLower(program)+"."+name, fmt.Sprintf(help, program)).PlaceHolder(value).NoEnvar()
+	}
+	flag("username", "NAME", "User name for basic authentication at %s.").StringVar(&s.Username)
+	flag("password-file", "FILE", "File with the password for %s.").StringVar(&s.PasswordFile)
+	flag("token-file", "FILE", "File with a bearer token for %s.").StringVar(&s.TokenFile)
+	flag("tenant", "NAME", "Tenant, sent to %s as X-Scope-OrgID.").StringVar(&s.Tenant)
+	flag("ca-file", "FILE", "File with the CA certificates to verify %s.").StringVar(&s.CAFile)
+	flag("cert-file", "FILE", "File with the client certificate for %s.").StringVar(&s.CertFile)
+	flag("key-file", "FILE", "File with the key of the client certificate for %s.").StringVar(&s.KeyFile)
+	flag("insecure-skip-verify", "", "Do not verify the certificate of %s.").BoolVar(&s.InsecureSkipVerify)
+}
+
+// checkServer rejects flags of a server that contradict each other, and warns of those without an effect.
+func (c *checkPrometheus) checkServer(stderr io.Writer, name string, s wiring.Server) error {
+	if err := s.Validate(); err != nil {
+		return cli.UsageError(fmt.Errorf("%s: %w", name, err))
+	}
+	forTLS := fmt.Sprintf("%[1]s.ca-file %[1]s.cert-file %[1]s.key-file %[1]s.insecure-skip-verify", name)
+	c.settings.Warn(stderr,
+		cli.NoEffect{When: strings.HasPrefix(strings.ToLower(s.URL), "http:"), Flags: forTLS, Why: "the URL does not begin with https"},
+		cli.NoEffect{When: s.InsecureSkipVerify, Flags: name + ".ca-file", Why: "the certificate is not verified"},
+	)
+	return nil
+}
+
+// load completes the options.
+func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
+	if err := c.checkServer(stderr, "prometheus", c.options.Prometheus); err != nil {
+		return err
+	}
+	if c.options.Alertmanager.URL == "" {
+		c.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "alertmanager.*", Why: "it needs --alertmanager.url"})
+		c.options.Alertmanager = wiring.Server{}
+	} else if err := c.checkServer(stderr, "alertmanager", c.options.Alertmanager); err != nil {
+		return err
+	}
+
+	file, err := c.settings.use(ctx, stderr, "prometheus")
+	if err != nil {
+		return err
+	}
+	c.options.Site = file.Prometheus()
+	return nil
+}
+
+func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if err := c.load(ctx, stderr); err != nil {
+		return err
+	}
+
+	limited, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("no answer within the --timeout of %s", c.timeout))
+	defer cancel()
+	report, err := wiring.Check(limited, c.options)
+	if ctx.Err() != nil {
+		return cli.Interrupted(ctx, errors.New("interrupted"))
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := c.print(stdout, &report); err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	for _, e := range exits {
+		if e.state == report.Health {
+			return cli.ExitError(e.code, fmt.Errorf("the health of the monitoring is %s", e.state))
+		}
+	}
+	return nil
+}
+
+func (c *checkPrometheus) print(stdout io.Writer, report *wiring.Report) error {
+	if c.format == "text" {
+		_, err := io.WriteString(stdout, report.Text())
+		return err
+	}
+	encoder := json.NewEncoder(stdout)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(report)
+}

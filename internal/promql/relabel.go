@@ -1,0 +1,35 @@
+package promql
+
+import (
+	"errors"
+
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/relabel"
+)
+
+// Relabelling is a list such as alert_relabel_configs in the configuration of Prometheus.
+type Relabelling struct{ steps []*relabel.Config }
+
+// UnmarshalYAML reads and checks the list.
+func (r *Relabelling) UnmarshalYAML(unmarshal func(any) error) error {
+	if err := unmarshal(&r.steps); err != nil {
+		return err
+	}
+	for _, step := range r.steps {
+		if step == nil {
+			return errors.New("a step of relabelling is empty")
+		}
+		if err := step.Validate(model.UTF8Validation); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Apply returns the changed labels, and false if the alert or series is dropped.
+func (r *Relabelling) Apply(to map[string]string) (map[string]string, bool) {
+	builder := labels.NewBuilder(labels.FromMap(to))
+	kept := relabel.ProcessBuilder(builder, r.steps...)
+	return builder.Labels().Map(), kept
+}
