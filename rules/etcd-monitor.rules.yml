@@ -18,6 +18,9 @@
 #   exported_service, so the rules read both.
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
+# * The annotation `command` is one of the runbook, and contains no label: people paste it
+#   into a shell. `resolved` is in the past tense, and has no figure: Prometheus expands
+#   it while the alert fires.
 # * A lost scrape must not restart `for`, or an exporter that often answers late would
 #   never raise an alert. So rules with a `for` fall back to the last value. They look
 #   back less far than `for`, or one bad scrape before a gap would become an alert. A

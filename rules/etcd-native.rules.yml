@@ -1267,8 +1267,8 @@ groups:
     rules:
       # Filters drop whole families, so one metric stands for each family that the rules
       # read. A member with a leader has finished starting, and exports them all, but only a
-      # follower is sure to have peers. If no target has any of the three metrics that
-      # identify etcd, the name of the job is all that is left.
+      # follower is sure to have peers. If no target at all is known as a member or an
+      # exporter, the name of the job is all that is left.
       - record: etcd_server:metrics_missing
         expr: >-
           group by (cluster, job, via, instance, missing) (
