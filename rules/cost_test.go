@@ -25,7 +25,7 @@ func rulesOfRelease1(t *testing.T, file string) []rule {
 }
 
 // TestSoakCostOfRules reports the CPU time that Prometheus needs for the queries of each rule set, on
-// copies of a real cluster and its exporter. ETCD_MONITOR_MIXIN is the path of the alerts of etcd's
+// copies of a real cluster and its exporter. MIXIN_ALERTS is the path of the alerts of etcd's
 // mixin, as YAML.
 func TestSoakCostOfRules(t *testing.T) {
 	suite.Soak(t, "measures")
@@ -33,10 +33,10 @@ func TestSoakCostOfRules(t *testing.T) {
 		"native": rulesOf(t, nativeRules), "native of 1.0.0": rulesOfRelease1(t, nativeRules),
 		"exporter": rulesOf(t, exporterRules), "exporter of 1.0.0": rulesOfRelease1(t, exporterRules),
 	}
-	if path := os.Getenv("ETCD_MONITOR_MIXIN"); path != "" {
+	if path := os.Getenv("MIXIN_ALERTS"); path != "" {
 		sets["mixin"] = rulesOf(t, path)
 	} else {
-		t.Log("the mixin is not measured, because ETCD_MONITOR_MIXIN is not set")
+		t.Log("the mixin is not measured, because MIXIN_ALERTS is not set")
 	}
 	scraped, depth := scrapeRealCluster(t), lookBack(t, slices.Concat(slices.Collect(maps.Values(sets))...))
 

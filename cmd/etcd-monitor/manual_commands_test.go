@@ -142,6 +142,10 @@ func (f *lineFinder) inFiles(t *testing.T) []shownLine {
 				continue
 			}
 
+			if strings.Contains(line, "command: '$VALUE") { // TestCommandsOfAlerts reads each of its branches.
+				continue
+			}
+
 			b := block{where: fmt.Sprintf("%s:%d", file, i+1), text: line}
 			if startsProgram.MatchString(line) {
 				b.text = strings.TrimLeft(line, "# ")
