@@ -131,6 +131,7 @@ tools: etcd-versions # the programs that tests run
 	@for t in promtool prometheus amtool alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
+	@tools/npm.sh display || echo "*** NO LIBRARY OF GRAFANA: what dashboards show cannot be tested ***" >&2
 	@tools/timescale.sh || echo "*** NO TIMESCALEDB: writing history to it will not be tested ***" >&2
 
 etcd-versions: ## build or download the older etcd servers for tests, print their paths
@@ -151,12 +152,20 @@ lint: ## run the pinned golangci-lint (its first build takes minutes)
 fmt: ## format the tree
 	$(LINT) fmt ./...
 
-.PHONY: generate pictures page-pictures golden record-release docs
+.PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
 generate: ## generate dashboards/*.json from tools/dashboards, and their copies in the chart
 	$(GO) run ./tools/dashboards
 	$(GO) test ./deploy -run '^TestChartHoldsWhatIsShipped$$' -update
 
-pictures page-pictures: tools ## create docs/*.png, or only those of pages, from an hour of real data (needs chromium)
+scenes: ## record the series that the tests of the dashboards replay, in twelve minutes
+	$(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
+
+pictures: dashboard-pictures page-pictures ## create docs/*.png
+
+dashboard-pictures: ## create the pictures of dashboards from the recorded scenes (needs chromium and npm)
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
+
+page-pictures: tools ## create the pictures of pages from an hour of real data (needs chromium)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/app
 
 golden: ## rewrite golden files and generated documents; read the diff

@@ -14,7 +14,7 @@ import (
 
 // known lists what a query may refer to: the metrics of the exporter (from
 // docs/metrics.md), of benchmarks and censuses (from their code) and of etcd (from real
-// members of each release), what the rules for API servers record, and the alerts of our rules.
+// members of each release), what the rules record, and the alerts of our rules.
 type known struct {
 	metrics map[string]metric
 	alerts  map[string]bool
@@ -66,12 +66,11 @@ func loadKnown(t *testing.T) known {
 	for _, release := range slices.Backward(released) {
 		k.addRelease(t, release)
 	}
-	apiServer := text(t, "../rules/etcd-apiserver.rules.yml")
-	for _, m := range regexp.MustCompile(`record: (\S+)`).FindAllStringSubmatch(apiServer, -1) {
-		k.metrics[m[1]] = metric{kind: "gauge", labels: words("cluster job")}
+	rules := text(t, "../rules/etcd-monitor.rules.yml") + text(t, "../rules/etcd-native.rules.yml") + text(t, "../rules/etcd-apiserver.rules.yml")
+	for _, m := range regexp.MustCompile(`record: (\S+)`).FindAllStringSubmatch(rules, -1) {
+		k.metrics[m[1]] = metric{kind: "gauge", labels: words("cluster job instance")}
 	}
-	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(
-		text(t, "../rules/etcd-monitor.rules.yml")+text(t, "../rules/etcd-native.rules.yml")+apiServer, -1) {
+	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(rules, -1) {
 		k.alerts[m[1]] = true
 	}
 	if len(k.metrics) < 200 || len(k.alerts) < 60 {

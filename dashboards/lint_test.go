@@ -19,7 +19,7 @@ type rule struct {
 }
 
 func rules() []rule {
-	return slices.Concat(dashboardRules, panelRules, queryRules)
+	return slices.Concat(dashboardRules, panelRules, lookRules, queryRules)
 }
 
 func TestLint(t *testing.T) {

@@ -67,11 +67,12 @@ func query(expr string) func(*grafanatest.Dashboard) {
 }
 
 // levels are gauges in etcd that only increase, and so may be used with rate().
-// amounts are counters whose difference is a current number, so they may be
+// amounts are counters whose value or difference has a meaning, so they may be
 // used without it.
 var (
 	levels  = words("etcd_monitor_member_raft_index etcd_monitor_member_proposals_committed etcd_server_proposals_committed_total")
 	amounts = words(`etcd_monitor_member_leases_granted_total etcd_monitor_member_leases_revoked_total
+		etcd_monitor_cluster_leader_changes_total etcd_mvcc_put_total
 		etcd_debugging_lease_granted_total etcd_debugging_lease_revoked_total grpc_server_started_total grpc_server_handled_total`)
 )
 
@@ -104,8 +105,8 @@ var queryRules = []rule{
 		return ""
 	}), query(`etcd_monitor_cluster_up{cluster=~"$cluster",member=~"$member"}`)},
 	{"queries select the chosen clusters, without a fixed job, instance or cluster", eachSelector(func(_ known, s selector) string {
-		if s.matchers == `cluster="",job=~"$cluster"` {
-			return "" // The job stands in for a missing cluster.
+		if s.matchers == `cluster="",job=~"$cluster"` || s.metric == "ALERTS" && strings.HasPrefix(s.matchers, `cluster="",`) {
+			return "" // The job stands in for a missing cluster, and some alerts have none.
 		}
 		if !strings.Contains(s.matchers, `cluster=~"$cluster`) || regexp.MustCompile(`\b(job|instance|cluster|pod|namespace)!?="`).MatchString(s.matchers) {
 			return s.matchers
@@ -121,7 +122,7 @@ var queryRules = []rule{
 		return ""
 	}), query(`max by (cluster) (rate(etcd_monitor_cluster_up{cluster=~"$cluster"}[$__rate_interval]))`)},
 	{"rates use $__rate_interval, or an hour if the threshold is per hour", eachSelector(func(_ known, s selector) string {
-		if s.window == "" || s.window == "$__rate_interval" || s.window == "1h" && strings.HasSuffix(s.before, "increase(") {
+		if s.window == "" || s.window == "$__rate_interval" || s.window == "1h" && !strings.HasSuffix(s.before, "rate(") {
 			return ""
 		}
 		return s.window

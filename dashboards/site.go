@@ -138,10 +138,10 @@ func (f *form) query(query string) string {
 	result, err := promql.QueryForm(query, promql.Options{Native: f.native, Pin: chosen})
 	f.err = errors.Join(f.err, err)
 
-	if !f.native {
-		// An alert that names no cluster, such as that of a dead exporter, may lack the kept labels too.
-		result = strings.ReplaceAll(result, `|"`+promql.KeepSlot(chosen), `|"`+promql.KeepSlot(chosenOrNone))
-	}
+	// An alert that names no cluster, such as that of a dead exporter, may lack the kept labels too.
+	const noCluster = "ALERTS{" + promql.ClusterSlot + `=""`
+	result = strings.ReplaceAll(result, noCluster+promql.KeepSlot(chosen), noCluster+promql.KeepSlot(chosenOrNone))
+
 	return acrossClusters.ReplaceAllString(result, "$1")
 }
 
@@ -179,7 +179,6 @@ func (f *form) keptVariables(next *node) string {
 
 // limited has the limits of the native rules that each panel of Native shows as lines or colours.
 var limited = map[string][]string{
-	"Elections, 1h":            {config.ThresholdMaxLeaderChangesPerHour},
 	"Current state of members": {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
 	"Quota used":               {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
 	"Pending proposals":        {config.ThresholdMaxPendingProposals},
@@ -188,10 +187,10 @@ var limited = map[string][]string{
 	"Peer round trips, p99":    {config.LimitPeerRoundTrip},
 }
 
-// number makes a slot of a threshold, or of the end of a mapped range, that is the default of a limit.
+// number makes a slot of a threshold that is the default of a limit.
 func (f *form) number(n *node, value float64) string {
 	text := f.text[n.start:n.to]
-	if !f.native || n.key != "value" && n.key != "to" {
+	if !f.native || n.key != "value" {
 		return text
 	}
 

@@ -15,6 +15,7 @@ install() { # CONSEQUENCE PACKAGES...
 has() { command -v "$1" >/dev/null; }
 
 has chromium || install "tests in a browser will be skipped" chromium
+has npm || install "what dashboards show will not be tested" nodejs npm
 compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || install "writing history to it will not be tested" postgresql
 has pgbouncer || install "writing history through it will not be tested" pgbouncer
 has containerd || install "the chart will not be tested on a real node" containerd runc

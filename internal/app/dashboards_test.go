@@ -35,7 +35,7 @@ var choices = map[string]grafanatest.Values{
 
 // lacking has the queries that may have no results for a selection.
 var lacking = map[string]string{
-	"cluster/Quorum unknown/A":         "it is known for this cluster",
+	"cluster/Certificates by expiry/B": "this cluster does not use TLS",
 	"cluster/Certificates by expiry/A": "this cluster does not use TLS",
 	"native/etcd alarms/A":             "these members have raised none",
 	"native/Firing alerts/A":           "these members' alerts wait for minutes",
@@ -67,10 +67,10 @@ func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) 
 		if name == "apiserver" { // TestKubernetesManaged in deploy has an API server for it
 			continue
 		}
-		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: empty}
+		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: maps.Clone(empty)}
+		i.excused["fleet/Quorum lost/A"] = "the quorum of the unreachable cluster is unknown"
 		i.askAll()
 		i.chosen = choices[name]
-		i.excused = maps.Clone(empty)
 		maps.Copy(i.excused, lacking)
 		i.askAll()
 	}
@@ -112,6 +112,9 @@ func (i *interview) askAll() {
 	i.t.Helper()
 	missing := map[string]grafanatest.Target{}
 	for _, p := range i.Drawn() {
+		if p.Title == "Backups" { // The stage takes none, but the scenes in dashboards/ do.
+			continue
+		}
 		for _, q := range p.Targets {
 			key := i.name + "/" + p.Title + "/" + q.RefID
 			missing[key] = q

@@ -34,12 +34,11 @@ type stage struct {
 // The names contain special characters of regular expressions.
 const prodName, fullName, goneName = "prod(eu)", "full", "gone.eu"
 
-// newStage starts everything. clusters are the names of the three clusters, members those in the
-// first one; m0, m1, ... by default.
-func newStage(t *testing.T, scrape time.Duration, clusters [3]string, members ...string) *stage {
+// newStage starts everything. clusters are the names of the three clusters.
+func newStage(t *testing.T, scrape time.Duration, clusters [3]string) *stage {
 	t.Helper()
 	s := &stage{t: t, scrape: scrape, names: clusters}
-	s.prod = etcdtest.New(t, etcdtest.Options{Names: members, Fsync: true, ExtraFlags: []string{"--metrics=extensive"}, LogLevel: "error"})
+	s.prod = etcdtest.New(t, etcdtest.Options{Fsync: true, ExtraFlags: []string{"--metrics=extensive"}, LogLevel: "error"})
 	s.full = etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20, LogLevel: "error", TLS: etcdtest.TLS{Client: true}})
 	etcdtest.OK(t, s.full.RaiseNoSpace(t.Context()))
 	s.exporter = start(t, nil, func(o *Options) {

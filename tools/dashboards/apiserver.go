@@ -16,7 +16,7 @@ func apiServer() *dashboard {
 const (
 	perStorage  = "cluster, storage"
 	perResource = "cluster, resource"
-	notRecorded = "Unknown: not reported, or the rules are not loaded"
+	notRecorded = "not reported, or the rules are not loaded"
 )
 
 // recorded reads a series of the rules. It has a job instead of a cluster if their input has no cluster.
@@ -37,15 +37,15 @@ func apiServerDatabase() []*panel {
 	size, quota := recorded(perStorage, "etcd_apiserver:db_size_bytes"), recorded(perCluster, "etcd_apiserver:quota_bytes")
 	return []*panel{
 		stat("Quota used", "The size of the database file as a fraction of the quota that is set in the rules. The API server does not report the real quota.",
-			now(storage, size+"\n/ on (cluster) group_left\n"+quota)).
-			unit("percentunit").colors("text", 0, "green", 0.8, "orange", 0.95, "red").empty("unknown").runbooks("EtcdAPIServerDatabaseNearQuota").size(8, 7),
+			now(storage, size+"\n/ on (cluster) group_left\n"+quota+"\nor on (cluster)\n"+recorded(perCluster, "etcd_apiserver:scraped")+" * NaN")).
+			unit("percentunit").colors("green", 0.8, "orange", 0.95, "red").runbooks("EtcdAPIServerDatabaseNearQuota").size(8, 7),
 		firing("Firing alerts of the rules for API servers.", column{title: "Resource", label: "resource"},
 			clusters.gauge("severity, alertname, cluster, resource", "ALERTS", `origin="apiserver"`, `alertstate="firing"`)).size(16, 7),
 		graph("Database size", "The size of the file, free pages included. It shrinks only when the provider defragments it.",
 			q(storage, size), q("{{cluster}} quota", quota)).
 			unit("bytes").override("byFrameRefID", "B", dashed, unfilled).empty(notRecorded).runbooks("EtcdAPIServerDatabaseNearQuota").size(12, 8),
 		graph("Growth, 1h", "The change of the size within the last hour.", q(storage, lastHourChange(perStorage, "etcd_apiserver:db_size_bytes"))).
-			unit("bytes").empty("Unknown: needs the size of an hour ago").runbooks("EtcdAPIServerDatabaseFillingUp").size(12, 8),
+			unit("bytes").empty("needs the size of an hour ago").runbooks("EtcdAPIServerDatabaseFillingUp").size(12, 8),
 	}
 }
 
@@ -55,12 +55,12 @@ func apiServerResources() []*panel {
 		graph("Most objects", "The ten resources with the most objects.", top(recorded(perResource, "etcd_apiserver:objects"))).
 			unit("short").valued().empty(notRecorded).size(12, 8),
 		graph("Growing most, 1h", "The ten resources that have gained the most objects within the last hour.", top(lastHourChange(perResource, "etcd_apiserver:objects"))).
-			unit("short").valued().empty("None has grown, or the counts of an hour ago are unknown").runbooks("EtcdAPIServerResourceGrowing").size(12, 8),
+			unit("short").valued().empty("either none has grown, or the counts of an hour ago are unknown").runbooks("EtcdAPIServerResourceGrowing").size(12, 8),
 		graph("Largest", "The ten largest resources, as the API server estimates them, without old revisions.", top(recorded(perResource, "etcd_apiserver:resource_size_bytes"))).
-			unit("bytes").valued().empty("Unknown: needs Kubernetes 1.34 or later").runbooks("EtcdAPIServerResourceLarge").size(12, 8),
+			unit("bytes").valued().empty("needs Kubernetes 1.34 or later").runbooks("EtcdAPIServerResourceLarge").size(12, 8),
 		graph("Written most", "The ten resources with the most successful requests that create, change or delete. Each change stores the whole object again.",
 			top(recorded(perResource, "etcd_apiserver:writes:rate5m"))).
-			unit("reqps").valued().empty("No successful writes, or the rules are not loaded").size(12, 8),
+			unit("reqps").valued().empty("either no write succeeded, or the rules are not loaded").size(12, 8),
 	}
 }
 

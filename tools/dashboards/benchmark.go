@@ -22,37 +22,36 @@ const (
 	perRun string = "cluster, type"
 )
 
-// age returns the time since the last run; overdue selects benchmarks for which
-// that is more than twice their interval.
+// age returns the time since the last run.
 func age() string {
 	return "time()\n-\n" + runs.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
 }
 
-func overdue() string {
-	return age() + "\n> 2 * " + runs.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds")
+// intervals is the age as a multiple of the interval, for the benchmarks that have one.
+func intervals() string {
+	return "(" + age() + ")\n/\n(" + runs.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
 }
 
 func runCounts() []*panel {
 	r := runs
 	met := most("min", perRun, r.of("etcd_monitor_benchmark_slo_met"))
 	total := "count(" + r.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
-	orNone := func(query string) string { return "count(" + query + ")\nor\n0 * " + total }
 	return []*panel{
 		stat("Benchmarks", "Combinations of cluster and type of load with a result.", now("benchmarks", total)).
-			colors("blue").empty(noRuns).size(6, 4),
-		stat("Objectives missed", "Benchmarks whose last successful run missed an objective.", now("missed", orNone(met+" == 0"))).
-			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").empty(noRuns).size(6, 4),
+			colors("blue").size(6, 4),
+		stat("Objectives missed", "Benchmarks whose last successful run missed an objective.", now("missed", count(met, "== 0"))).
+			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").size(6, 4),
 		stat("Failed", "Benchmarks whose last run failed. Their figures are those of the last successful run.",
-			now("failed", orNone(r.gauge(perRun, "etcd_monitor_benchmark_last_run_success")+" == 0"))).
-			colors("green", 1, "red").empty(noRuns).size(6, 4),
-		stat("Overdue", "Benchmarks that have not run for more than twice their interval. Their figures are out of date.", now("overdue", orNone(overdue()))).
-			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").empty(noRuns).size(6, 4),
+			now("failed", count(r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
+			colors("green", 1, "red").size(6, 4),
+		stat("Overdue", "Benchmarks that have not run for more than twice their interval. Their figures are out of date.", now("overdue", count(intervals(), "> 2"))).
+			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").size(6, 4),
 		runTable(),
 		bars("Latency of the last run", "Number of operations in the last successful run, by latency.", buckets()...).
 			unit("short").colors("blue").size(12, 9).empty(noRuns),
 		bars("Errors of the last run", "Number of errors by gRPC status code.",
 			now("{{cluster}} {{type}}: {{code}}", r.gauge("cluster, type, code", "etcd_monitor_benchmark_errors"))).
-			unit("short").colors("green", 1, "red").size(12, 9).empty("No errors"),
+			unit("short").colors("green", 1, "red").size(12, 9).empty("only a run with errors has this metric"),
 	}
 }
 
@@ -66,7 +65,7 @@ func buckets() []target {
 }
 
 // noRuns explains an empty panel.
-const noRuns = "No results yet: etcd-monitor benchmark pushes them to a Pushgateway"
+const noRuns = "etcd-monitor benchmark pushes its results to a Pushgateway"
 
 func runTable() *panel {
 	r := runs
@@ -75,7 +74,7 @@ func runTable() *panel {
 	}
 	return table("Last results", "One row per cluster and type of load. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
 		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}},
-		column{title: "Succeeded", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
+		column{title: "Completed", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
 		column{title: "Objectives", query: most("min", perRun, r.of("etcd_monitor_benchmark_slo_met")), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
 		column{title: "Throughput", query: r.gauge(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
 		latency("p50", "etcd_monitor_benchmark_latency_p50_seconds"),

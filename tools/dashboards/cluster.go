@@ -16,33 +16,43 @@ func cluster() *dashboard {
 	d.row("Disk and network", walFsync(), backendCommit(),
 		peerRoundTrips("From each member to each peer. One high line points to a slow link, several from the same member to a slow member. Requires the digest."))
 	d.row("Client requests", clients()...)
+	d.row("Backups", backups().size(24, 5))
 	d.row("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
 func vitals() []*panel {
 	c := clusters
+	led := c.gauge(perCluster, "etcd_monitor_cluster_has_leader")
+	since := eachCluster("("+led+" == 0) - 1",
+		c.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds")+" * 1000 and "+led,
+		c.gauge(perCluster, "etcd_monitor_cluster_leader_changes_total")+" == 0 and "+led)
+	whyUnknown := firstOf("0 * "+c.gauge(perCluster, "etcd_monitor_cluster_has_quorum"),
+		c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown"), saying("reason", "has no data", knownClusters()))
+
 	return []*panel{
 		stat("Quorum", "Whether the cluster has a quorum, confirmed by a linearizable read from etcd-monitor.", now("{{cluster}}", quorum())).
 			words(quorumWords).runbooks("EtcdQuorumLost"),
-		stat("Leader", "The member that claims to be the leader and serves linearizable reads.", now("{{cluster}} {{member}}", leader())).
-			names().empty("no leader").colors("blue"),
+		stat("Leader", "The member that claims to be the leader and serves linearizable reads.",
+			now("{{cluster}} {{member}}", eachCluster(leader(), led+" == 0"))).
+			names().words(leaderWords),
 		stat("Leader since", "When etcd-monitor first saw the current leader.",
-			now("{{cluster}}", c.gauge(perCluster, "etcd_monitor_cluster_leader_since_timestamp_seconds")+" * 1000")).
-			unit("dateTimeFromNow").colors("blue").empty("since before monitoring began"),
+			now("{{cluster}}", since)).
+			unit("dateTimeFromNow").colors("blue").words(says(0, "no change seen", "blue", -1, "no leader", "red")),
 		stat("Can lose", "How many more voting members can fail before the quorum is lost. At 0, the next failure is an outage.",
-			now("{{cluster}}", c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance"))).
+			now("{{cluster}}", eachCluster(tolerance()))).words(toleranceWords).
 			colors("red", 0, "orange", 1, "green").runbooks("EtcdNoFaultTolerance"),
 		stat("Voters", "Voting members that serve linearizable reads, and all voting members. Learners do not count.",
 			now("confirm", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters_confirmed")+")"),
-			now("of", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).colors("blue"),
-		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. With either, etcd rejects writes.", now("{{cluster}}", c.alarms(perCluster))).
+			now("of", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).names().colors("blue"),
+		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. With either, etcd rejects writes.", now("{{cluster}}", eachCluster(c.alarms(perCluster)))).
 			colors("green", 1, "red").runbooks("EtcdAlarmActive"),
 		stat("Split brain", "Whether the cluster has split in two: its endpoints report different cluster IDs, or two leaders were confirmed, twice in a row.",
-			now("{{cluster}}", c.gauge(perCluster, "etcd_monitor_cluster_split_brain"))).words(says(0, "no", "green", 1, "YES", "red")).runbooks("EtcdSplitBrain", "EtcdClusterIDMismatch"),
+			now("{{cluster}}", eachCluster(c.gauge(perCluster, "etcd_monitor_cluster_split_brain")))).
+			words(says(0, "no", "green", 1, "YES", "red")).runbooks("EtcdSplitBrain", "EtcdClusterIDMismatch"),
 		stat("Quorum unknown", "Why it is unknown whether there is a quorum. docs/metrics.md explains the reasons.",
-			now("{{reason}}", most("count", "reason", c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown")))).
-			names().colors("orange").empty("no problem"),
+			now("{{cluster}} {{reason}}", whyUnknown)).
+			names().words(says(0, "no", "blue", 1, "YES", "orange")),
 	}
 }
 
@@ -64,7 +74,8 @@ func memberTable() *panel {
 		column{title: "Version", query: m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`), label: "version", width: 90},
 		column{title: "Response time", query: m.gauge(perMember, "etcd_monitor_member_rtt_seconds"), unit: "s", width: 100},
 		column{title: "Database", query: m.gauge(perMember, "etcd_monitor_member_db_size_bytes"), unit: "bytes", width: 100},
-		column{title: "Quota used", query: m.quotaShare(), unit: "percentunit", steps: steps("green", 0.8, "orange", 0.95, "red"), width: 100},
+		column{title: "Quota used", query: m.quotaShare(), unit: "percentunit", width: 100},
+		column{title: "Space", query: m.space(), words: spaceWords, width: 90},
 		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), whole: true, width: 110},
 		column{title: "Alarms", query: m.alarms(perMember), steps: steps("green", 1, "red"), width: 75},
 		column{title: "Started", query: m.gauge(perMember, "etcd_monitor_member_start_time_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
@@ -72,15 +83,20 @@ func memberTable() *panel {
 }
 
 func unreachable() *panel {
+	const fine = "all members respond"
+	rows := firstOf(clusters.gauge("cluster, member, endpoint, reason", "etcd_monitor_member_unreachable"),
+		saying("reason", fine, most("min", perCluster, clusters.of("etcd_monitor_member_up"))+" == 1 unless on (cluster) ("+unchecked()+")"),
+		saying("reason", "unknown", knownClusters()))
+
 	return table("Unreachable endpoints", "Endpoints that did not respond in the last scrape, and why. docs/metrics.md explains the reasons.",
 		[]column{
 			{title: "Cluster", label: "cluster", width: 150},
 			{title: "Member", label: "member", width: 150},
 			{title: "Endpoint", label: "endpoint"},
-			{title: "Reason", label: "reason", width: 180},
+			{title: "Reason", label: "reason", words: says(fine, fine, "green", "unknown", "unknown", grey), width: 180},
 		},
-		column{query: clusters.gauge("cluster, member, endpoint, reason", "etcd_monitor_member_unreachable")},
-	).size(12, 6).empty("All endpoints respond").sorted("Member")
+		column{query: rows},
+	).size(12, 6).sorted("Member")
 }
 
 // probes draws the latency of one kind of probe; legend names the labels in by.
@@ -102,13 +118,13 @@ func latencies() []*panel {
 		probes("Linearizable reads", "Latency of probes confirmed by a quorum, through all selected members. Clients with default settings see the same latency. Dashed line: the alert threshold.", "{{cluster}}", perCluster, "read_linearizable"),
 		probes("Serializable reads", "Latency of probes that a member serves alone: its own speed, without disk and peers.", "{{cluster}}", perCluster, "read_serializable"),
 		probes("Writes", "Latency of probes that write one small key. It includes two disk syncs and a round trip.", "{{cluster}}", perCluster, "write").
-			empty("Write probes are off: enable them with --probe.write"),
+			empty("requires --probe.write"),
 		heatmap("Linearizable reads, distribution", "Number of probes by latency. Two separate bands mean two groups, such as nearby members and one that is far away.",
 			q("{{le}}", heat), q("", native)),
 		graph("Linearizable reads by member, p99", "Shows whether one member is slow, or all of them.", q("{{cluster}} {{member}}", m.probeQuantile("0.99", perMember, "read_linearizable"))).
 			unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh").size(12, 8),
 		graph("Failed probes", "Per second, by reason. Failed probes are not part of the latency above.", q("{{cluster}} {{op}}: {{reason}}", failed)).
-			unit("reqps").empty("No failed probes").size(24, 6),
+			unit("reqps").empty("the metric appears with the first failed probe").size(24, 6),
 	}
 }
 
@@ -137,13 +153,12 @@ func raft() []*panel {
 }
 
 // noDigest explains why data from the members may be missing.
-const noDigest = "No data yet, or the digest is off: if Prometheus scrapes the members, see the dashboard etcd / Native"
+const noDigest = "requires the digest. If Prometheus scrapes the members, see the dashboard etcd / Native"
 
 func database() []*panel {
 	c, m := clusters, members
 	size, inUse := m.gauge(perMember, "etcd_monitor_member_db_size_bytes"), m.gauge(perMember, "etcd_monitor_member_db_in_use_bytes")
 	kept := most("max", perCluster, c.of("etcd_monitor_member_revision")) + "\n-\n" + most("min", perCluster, c.of("etcd_monitor_member_compact_revision"))
-	toQuota := most("min", perCluster, c.of("etcd_monitor_member_db_seconds_to_quota"))
 	return []*panel{
 		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			q("{{cluster}} {{member}}", m.quotaShare())).unit("percentunit").
@@ -153,10 +168,10 @@ func database() []*panel {
 			unit("bytes").runbooks("EtcdDatabaseFragmented"),
 		graph("Growth of the data", "Growth of the space in use: the median slope of the history in etcd-monitor, which restarts after a defragmentation.",
 			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
-			unit("binBps").runbooks("EtcdDatabaseFillingUp").empty("Less than a minute of history"),
+			unit("binBps").runbooks("EtcdDatabaseFillingUp").empty("requires a minute of history"),
 		stat("Time to quota", "Time until the fullest member reaches its quota at the current growth rate.",
-			now("{{cluster}}", toQuota+" < +Inf")).unit("dtdurations").colors("red", 3600, "orange", 86400, "green").
-			empty("not growing").runbooks("EtcdDatabaseFillingUp").size(8, 8),
+			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", day, "blue").
+			words(timeToQuotaWords).runbooks("EtcdDatabaseFillingUp").size(8, 8),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", q("{{cluster}} {{member}}", size+"\n-\n"+inUse)).
 			unit("bytes").runbooks("EtcdDatabaseFragmented"),
 		graph("Revisions kept", "Revisions since the last compaction. If the line only climbs, compaction has stopped. Requires the digest.",
@@ -167,7 +182,7 @@ func database() []*panel {
 // census shows what a census of the last backup found. It changes once a day at most.
 func census() []*panel {
 	c := clusters
-	const none = "No census yet: etcd-monitor ctl snapshot save --census pushes one to a Pushgateway"
+	const none = "etcd-monitor ctl snapshot save --census pushes a census to a Pushgateway"
 	size := c.gauge("cluster, resource", "etcd_monitor_census_resource_bytes")
 	return []*panel{
 		bars("Largest resources", "Size of the resources of Kubernetes, or of prefixes of other programs, with their old revisions, in the last backup that was counted.",

@@ -8,36 +8,38 @@ func fleet() *dashboard {
 	d.marks(leaderChanged, membershipChanged)
 	d.row("Clusters", append(fleetCounts(), fleetTable(), ourFiring().size(24, 6))...)
 	d.row("Trends", fleetLines()...)
+	d.row("Backups", backups())
 	d.row("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
 func fleetCounts() []*panel {
 	c := clusters
+	hasQuorum, voters := c.gauge(perCluster, "etcd_monitor_cluster_has_quorum"), c.gauge(perCluster, "etcd_monitor_cluster_voters")
+	spare := "(" + c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance") + " and " + voters + ")"
 	return []*panel{
-		stat("Clusters", "Clusters monitored by the etcd-monitors that Prometheus scrapes.",
-			now("clusters", "count("+c.gauge(perCluster, "etcd_monitor_cluster_up")+")")).colors("blue"),
+		stat("Clusters", "Clusters monitored by the etcd-monitors that Prometheus scrapes, and those whose etcd-monitor is gone.",
+			now("clusters", "count("+knownClusters()+")")).colors("blue"),
 		stat("Unreachable", "Clusters without any member that responds: the cluster is down, or the network to it is.",
-			now("unreachable", count(c.gauge(perCluster, "etcd_monitor_cluster_up")+" == 0"))).
+			now("unreachable", countInFleet(c.gauge(perCluster, "etcd_monitor_cluster_up"), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdClusterUnreachable"),
 		stat("Quorum lost", "Clusters that cannot serve linearizable reads. Writes fail too.",
-			now("quorum lost", count(c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0"))).
+			now("quorum lost", countInFleet(hasQuorum, "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdQuorumLost"),
 		stat("Quorum unknown", "Clusters for which it is unknown whether there is a quorum. The cluster's dashboard shows why.",
-			now("quorum unknown", count(c.gauge(perCluster, "etcd_monitor_cluster_quorum_unknown")+
-				" unless on (cluster) "+c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")))).
+			now("quorum unknown", count(knownClusters(), "unless "+hasQuorum))).
 			colors("green", 1, "orange"),
-		stat("No tolerance", "Clusters with three or more voting members in which the next failure is an outage.",
-			now("no tolerance", count(c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")+" <= 0 and on (cluster) "+
-				c.gauge(perCluster, "etcd_monitor_cluster_voters")+" >= 3"))).
+		stat("No tolerance", "Clusters with three or more voting members that cannot lose another one, or have lost too many.",
+			now("no tolerance", countInFleet(spare, "<= 0 and "+voters+" >= 3"))).
 			colors("green", 1, "orange").runbooks("EtcdNoFaultTolerance"),
 		stat("Members down", "Members that do not respond.",
-			now("members down", count(c.gauge(perMember, "etcd_monitor_member_up")+" == 0"))).
+			now("members down", countInFleet(c.gauge(perMember, "etcd_monitor_member_up"), "== 0")+"\nunless on () ("+unchecked()+")")).
 			colors("green", 1, "orange").runbooks("EtcdMemberDown"),
 		stat("etcd alarms", "Active alarms in etcd: NOSPACE and CORRUPT. With either, etcd rejects writes.",
-			now("alarms", count(c.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active")+" == 1"))).
+			now("alarms", countInFleet(c.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"), "== 1"))).
 			colors("green", 1, "red").runbooks("EtcdAlarmActive"),
-		stat("Firing alerts", "Firing alerts of etcd-monitor's rules.", now("firing", count(everywhere.alerts()))).colors("green", 1, "orange"),
+		stat("Firing alerts", "Firing warnings and critical alerts of etcd-monitor's rules.",
+			now("firing", "count("+allAlerts(problems)+")\nor\n0 * "+watchdog())).colors("green", 1, "orange"),
 	}
 }
 
@@ -45,24 +47,27 @@ func fleetTable() *panel {
 	c := clusters
 	open := to("Show this cluster", "etcd-monitor-cluster", "cluster").row()
 	key := []column{{title: "Cluster", label: "cluster", link: &open}}
+	up := c.gauge(perCluster, "etcd_monitor_cluster_up")
+	alerts := firstOf(most("count", perCluster, c.alerts(problems))+" and "+knownClusters(), "0 * "+up+" and on () "+watchdog())
 	latency := c.probeQuantile("0.99", perMember, "read_linearizable")
 	ends := most("min", perCluster, c.of("etcd_monitor_certificate_not_after_timestamp_seconds")) + " - time()"
 	return table("Clusters",
-		"One row per cluster. Click its name to open its dashboard. Latency is that of the slowest member, quota used that of the fullest. Time to quota is empty if the database is not growing.",
+		"One row per cluster. Click its name to open its dashboard. Latency is that of the slowest member, quota used that of the fullest. A dash means that there is no value.",
 		key,
-		column{title: "Answers", query: c.gauge(perCluster, "etcd_monitor_cluster_up"), words: upWords, width: 80},
+		column{title: "Answers", query: firstOf(up, "-"+knownClusters()), words: upWords, width: 100},
 		column{title: "Quorum", query: quorum(), words: quorumWords, width: 85},
 		column{title: "Leader", query: "topk by (cluster) (1, " + leader() + ")", label: "member"},
-		column{title: "Can lose", query: c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance"), steps: steps("red", 0, "orange", 1, "green"), width: 100},
+		column{title: "Can lose", query: tolerance(), words: toleranceWords, steps: steps("red", 0, "orange", 1, "green"), width: 100},
 		column{title: "Voters up", query: c.gauge(perCluster, "etcd_monitor_cluster_voters_up"), width: 85},
 		column{title: "of", query: c.gauge(perCluster, "etcd_monitor_cluster_voters"), width: 45},
 		column{title: "Alarms", query: c.alarms(perCluster), steps: steps("green", 1, "red"), width: 75},
 		column{title: "p99 read", query: most("max", perCluster, latency), unit: "s", width: 90},
-		column{title: "Quota used", query: most("max", perCluster, c.quotaShare()), unit: "percentunit", steps: steps("green", 0.8, "orange", 0.95, "red"), width: 100},
-		column{title: "Time to quota", query: most("min", perCluster, c.of("etcd_monitor_member_db_seconds_to_quota")) + " < +Inf", unit: "dtdurations", width: 120},
-		column{title: "Leader changes, 1h", query: c.lastHour(perCluster, "etcd_monitor_cluster_leader_changes_total"), whole: true, width: 140},
-		column{title: "Certificate expires in", query: ends, unit: "dtdurations", steps: steps("red", 604800, "orange", 2592000, "green"), width: 140},
-		column{title: "Alerts", query: most("count", perCluster, c.alerts()) + " and on (cluster) " + c.gauge(perCluster, "etcd_monitor_cluster_up"), steps: steps("green", 1, "orange"), width: 70},
+		column{title: "Quota used", query: most("max", perCluster, c.quotaShare()), unit: "percentunit", width: 100},
+		column{title: "Space", query: most("max", perCluster, c.space()), words: spaceWords, width: 90},
+		column{title: "Time to quota", query: timeToQuota(), words: timeToQuotaWords, steps: steps("orange", day, "text"), unit: "dtdurations", width: 120},
+		column{title: "Leader changes, 1h", query: c.lastHour(perCluster, "etcd_monitor_cluster_leader_changes_total") + " and " + up, whole: true, width: 120},
+		column{title: "Certificate expires in", query: ends, unit: "dtdurations", width: 140},
+		column{title: "Alerts", query: alerts, steps: steps("green", 1, "orange"), width: 70},
 	).size(24, 8).sorted("Can lose")
 }
 
@@ -84,7 +89,8 @@ func fleetLines() []*panel {
 }
 
 func ourFiring() *panel {
-	return firing("Firing alerts of etcd-monitor's rules.", column{title: "Member", label: "member"}, everywhere.alerts())
+	return firing("Firing alerts of etcd-monitor's rules.", column{title: "Member", label: "member"},
+		allAlerts(listed)+"\nor on ()\n"+saying("severity", "none", watchdog())).empty("this Prometheus may lack the rules")
 }
 
 // firing lists the firing alerts. It queries Prometheus, so it needs no
@@ -99,12 +105,13 @@ func firing(description string, who column, query string) *panel {
 			who,
 		},
 		column{query: query},
-	).empty("No firing alerts (or Prometheus has not loaded the rules)").sorted("Severity")
+	).empty("either no alert fires, or this Prometheus lacks the rules").sorted("Severity")
 }
 
-// certificates lists the certificates that expire first.
+// certificates lists the certificates in the order of their expiry.
 func certificates() *panel {
 	ends := most("min", "cluster, endpoint, file, kind, subject", clusters.of("etcd_monitor_certificate_not_after_timestamp_seconds"))
+	left := ends + " - time()"
 	return table("Certificates by expiry", "The certificates that endpoints presented in the last TLS handshake, and etcd-monitor's own files.",
 		[]column{
 			{title: "Cluster", label: "cluster"},
@@ -113,8 +120,9 @@ func certificates() *panel {
 			{title: "Kind", label: "kind", width: 110},
 			{title: "Subject", label: "subject"},
 		},
-		column{title: "Expires in", query: "bottomk(20, " + ends + " - time())", unit: "dtdurations", steps: steps("red", 604800, "orange", 2592000, "green"), width: 140},
-	).size(12, 8).sorted("Expires in").empty("No certificates: the clusters do not use TLS").runbooks("EtcdCertificateExpiring")
+		column{title: "Expires in", query: left, unit: "dtdurations", width: 140},
+		column{title: "State", query: expiry(left), words: expiryWords, width: 110},
+	).size(12, 8).sorted("Expires in").empty("only clusters with TLS have certificates").runbooks("EtcdCertificateExpiring")
 }
 
 // rounds shows whether the data on the dashboard are up to date.

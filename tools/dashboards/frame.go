@@ -90,6 +90,7 @@ func (d *dashboard) row(title string, panels ...*panel) {
 		}
 		p.GridPos.X, p.GridPos.Y = x, y
 		x, height = x+p.GridPos.W, max(height, p.GridPos.H)
+		p.showMissing()
 		d.add(p)
 	}
 }

@@ -29,13 +29,6 @@ func (p *panel) between(low, high float64) *panel {
 	return p
 }
 
-// empty sets the text that the panel shows without data. A panel without such a
-// text must always have data.
-func (p *panel) empty(reason string) *panel {
-	p.FieldConfig.Defaults.NoValue = reason
-	return p
-}
-
 func (p *panel) custom(key string, value any) *panel {
 	p.FieldConfig.Defaults.Custom[key] = value
 	return p
@@ -58,8 +51,10 @@ func (p *panel) valued() *panel {
 	return p.option("legend", legendOf("table", "lastNotNull", "max"))
 }
 
-// names shows the names of the series instead of their values.
-func (p *panel) names() *panel { return p.option("textMode", "name") }
+// names shows the name of a series even if it is the only one. With names alone, an empty tile would be blank.
+func (p *panel) names() *panel {
+	return p.option("textMode", "value_and_name").option("wideLayout", false)
+}
 
 func (p *panel) override(id string, what any, properties ...property) *panel {
 	p.FieldConfig.Overrides = append(p.FieldConfig.Overrides, override{matcher{id, what}, properties})
@@ -76,7 +71,8 @@ var (
 // warnings and one for critical alerts.
 func (p *panel) limits(names ...string) *panel {
 	for i, name := range names {
-		t := q("limit: "+name, limit(name))
+		// Without data, a line for the limit would keep the panel from saying so.
+		t := q("limit: "+name, limit(name)+"\nand on ()\n("+p.Targets[0].Expr+")")
 		t.RefID = []string{"Limit", "Critical"}[i]
 		p.Targets = append(p.Targets, t)
 		fixed := property{"color", color{"fixed", []string{"orange", "red"}[i]}}

@@ -17,20 +17,21 @@ func member() *dashboard {
 func memberNow() []*panel {
 	m := members
 	return []*panel{
-		stat("Version", "The version of etcd that each member runs.", now("{{version}}", most("count", "version", m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)))).
-			names().colors("blue").empty("no response").size(4, 4),
+		stat("Version", "How many of the members run each version of etcd.",
+			now("members with {{version}}", most("count", "version", m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)))).
+			names().colors("blue").size(4, 4),
 		stat("Started", "When the member's process started. Requires the digest.", now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_start_time_seconds")+" * 1000")).
-			unit("dateTimeFromNow").colors("blue").empty(noDigest).size(4, 4),
+			unit("dateTimeFromNow").colors("blue").size(4, 4),
 		stat("Response time", "How long the member took to respond to a Status request in the last scrape.", now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_rtt_seconds"))).
-			unit("s").colors("blue").empty("no response").size(4, 4),
-		stat("Raft lag", "Entries that the member still has to apply. At 5000, it rejects proposals.", now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"))).
-			colors("green", 1000, "orange", 5000, "red").runbooks("EtcdApplyLag", "EtcdRevisionLag").empty("no response").size(4, 4),
+			unit("s").colors("blue").size(4, 4),
+		stat("Raft lag", "Entries that the member still has to apply. At 5000, it rejects proposals.", now("{{cluster}} {{member}}", eachMember(m.gauge(perMember, "etcd_monitor_member_raft_lag_entries")))).
+			colors("green", 1000, "orange", 5000, "red").runbooks("EtcdApplyLag", "EtcdRevisionLag").size(4, 4),
 		stat("Advertised URL works", "Whether the member responds at the client URL it advertises. Checked every five minutes.",
-			now("{{cluster}} {{member}}", most("min", perMember, m.of("etcd_monitor_member_advertised_reachable")))).
-			words(says(1, "yes", "green", 0, "NO", "orange")).empty("not checked yet").size(4, 4),
+			now("{{cluster}} {{member}}", eachMember(most("min", perMember, m.of("etcd_monitor_member_advertised_reachable"))))).
+			words(says(1, "yes", "green", 0, "NO", "orange")).size(4, 4),
 		stat("Digest age", "When the member's own metrics were last read. Panels that require the digest show these metrics.",
 			now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_digest_timestamp_seconds")+" * 1000")).
-			unit("dateTimeFromNow").colors("blue").empty(noDigest).size(4, 4),
+			unit("dateTimeFromNow").colors("blue").size(4, 4),
 	}
 }
 
@@ -40,14 +41,16 @@ func resources() []*panel {
 		ofItsLimits(),
 		graph("CPU", "Cores in use. Requires the digest.", q("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_cpu_seconds_total"))).
 			unit("short").runbooks("EtcdCPUHigh").empty(noDigest),
-		graph("Memory", "Resident memory. Requires the digest.", q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_resident_memory_bytes"))).
-			unit("bytes").runbooks("EtcdMemoryHigh").empty(noDigest),
+		graph("Memory", "Resident memory, which requires the digest. Dashed: the size of the database file, which etcd maps into its memory.",
+			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_resident_memory_bytes")),
+			q("{{cluster}} {{member}} database", m.gauge(perMember, "etcd_monitor_member_db_size_bytes"))).
+			unit("bytes").override("byFrameRefID", "B", dashed, unfilled).runbooks("EtcdMemoryHigh").empty(noDigest),
 		walFsync(),
 		backendCommit(),
 		graph("Network", "Bytes per second sent, and received (below zero), in the member's network namespace. etcd 3.6 and later. Requires the digest.",
 			q("{{cluster}} {{member}} sent", m.rate(perMember, "etcd_monitor_member_network_transmit_bytes_total")),
 			q("{{cluster}} {{member}} received", "-"+m.rate(perMember, "etcd_monitor_member_network_receive_bytes_total"))).
-			unit("binBps").empty("Requires etcd 3.6 or later, and the digest"),
+			unit("binBps").empty("requires etcd 3.6 or later, and the digest"),
 		peerRoundTrips("Round-trip time from the member to each of its peers. Requires the digest."),
 		graph("Slow applies, reads and heartbeats", "Per second: applies over 100 ms, confirmed reads that waited for the leader, heartbeats that a busy leader sent late. Requires the digest.",
 			q("{{cluster}} {{member}} applies", m.rate(perMember, "etcd_monitor_member_slow_applies_total")),
@@ -61,17 +64,17 @@ func resources() []*panel {
 // units, most lines would be flat and far below the limit.
 func ofItsLimits() *panel {
 	m := members
-	of := func(legend, metric, name string) target {
-		return now("{{cluster}} {{member}} "+legend, m.gauge(perMember, metric)+"\n/ on (cluster) group_left ()\n"+
-			clusters.gauge(perCluster, "etcd_monitor_threshold", `name="`+name+`"`))
+	gauge := func(metric string) string { return m.gauge(perMember, metric) }
+	of := func(legend, used, name string) target {
+		return now(legend+" {{member}} {{cluster}}", used+"\n/ on (cluster) group_left ()\n"+threshold(name))
 	}
-	return bars("Usage of limits", "How much of each limit the member has used: the database quota, file descriptors, and the alert thresholds for memory, watchers and pending proposals.",
-		now("{{cluster}} {{member}} database", m.quotaShare()),
-		now("{{cluster}} {{member}} descriptors", m.gauge(perMember, "etcd_monitor_member_open_fds")+"\n/\n"+m.gauge(perMember, "etcd_monitor_member_max_fds")),
-		of("memory", "etcd_monitor_member_resident_memory_bytes", "memory_bytes"),
-		of("watchers", "etcd_monitor_member_watchers", "watchers"),
-		of("proposals", "etcd_monitor_member_proposals_pending", "max_pending_proposals")).
-		unit("percentunit").between(0, 1).colors("green", 0.8, "orange", 0.95, "red").size(8, 8).empty(noDigest).
+	return bars("Usage of limits", "At 100 %, the member reaches the threshold of a warning: for the used part of the quota, file descriptors, memory, watchers or pending proposals.",
+		of("database", m.quotaShare(), "db_quota_ratio_warning"),
+		now("descriptors {{member}} {{cluster}}", gauge("etcd_monitor_member_open_fds")+"\n/\n(0.8 * "+gauge("etcd_monitor_member_max_fds")+")"),
+		of("memory", gauge("etcd_monitor_member_resident_memory_bytes"), "memory_bytes"),
+		of("watchers", gauge("etcd_monitor_member_watchers"), "watchers"),
+		of("proposals", gauge("etcd_monitor_member_proposals_pending"), "max_pending_proposals")).
+		unit("percentunit").between(0, 1).colors("green", 1, "orange").size(8, 8).empty(noDigest).
 		runbooks("EtcdDatabaseNearQuota", "EtcdFileDescriptorsNearLimit", "EtcdMemoryHigh", "EtcdWatcherExplosion", "EtcdProposalsPending")
 }
 
@@ -85,12 +88,12 @@ func requests() []*panel {
 			limits("max_error_ratio").runbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").empty(noDigest),
 		graph("Errors by method and code", "Per second, including errors caused by clients. Streams that a client closes count as Canceled. Requires the digest.",
 			q("{{cluster}} {{member}} {{method}}: {{code}}", m.requests("cluster, member, method, code", `code!="OK"`)+" > 0")).
-			unit("reqps").empty("No errors, or the digest is off"),
+			unit("reqps").empty("requires the digest, and a request that failed"),
 		probes("Linearizable reads", "Latency of probes through the member, confirmed by a quorum.", "{{cluster}} {{member}}", perMember, "read_linearizable"),
 		probes("Serializable reads", "Latency of probes that the member serves alone: its own speed, without disk and peers.", "{{cluster}} {{member}}", perMember, "read_serializable"),
 		graph("Time to apply, p99", "Time from the commit of a proposal until the member has applied it. Healthy: below 10 ms. etcd 3.5 and later. Requires the digest.",
 			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_apply_duration_seconds"))).
-			unit("s").logarithmic().runbooks("EtcdSlowApplies").empty("Requires etcd 3.5 or later, and the digest"),
+			unit("s").logarithmic().runbooks("EtcdSlowApplies").empty("requires etcd 3.5 or later, and the digest"),
 		graph("Proposals", "Committed and failed proposals per second. Requires the digest.",
 			q("{{cluster}} {{member}} committed", m.rate(perMember, "etcd_monitor_member_proposals_committed")),
 			q("{{cluster}} {{member}} failed", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).

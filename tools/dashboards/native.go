@@ -1,5 +1,7 @@
 package main
 
+import "github.com/etcd-monitor/etcd-monitor/internal/promql"
+
 // native uses only etcd's own metrics, and works without etcd-monitor. Members
 // are identified by instance, and clusters by the label cluster if there is one,
 // and by job in any case.
@@ -9,8 +11,7 @@ func native() *dashboard {
 	// member that runs has an ID.
 	d.choose("job", "Job", "label_values(etcd_server_id, job)", "")
 	d.chooseClusterOrJob(`etcd_server_id{job=~"$job",`)
-	// One selector cannot match the cluster or else the job, so this variable lists the instances that do.
-	d.chooseFound("instance", "Instance", `group by (instance) (last_over_time(etcd_server_id{job=~"$job",cluster=~"$cluster"}[$__range]) or last_over_time(etcd_server_id{job=~"$job",job=~"$cluster",cluster=""}[$__range]))`)
+	d.chooseFound("instance", "Instance", nativeInstances())
 	d.marks(annotation{
 		Name: "Leader changes", IconColor: "purple", TagKeys: "cluster,job", TitleFormat: "New leader", TextFormat: "{{cluster}} {{job}}",
 		Expr: most("max", perJob, "increase("+instances.of("etcd_server_leader_changes_seen_total")+"[$__rate_interval])") + " > 0",
@@ -35,6 +36,27 @@ const (
 	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
 )
 
+// nativeInstances lists the members of the chosen clusters, which one selector cannot do, because the job
+// may stand for the cluster. A member that was down for the whole time range has no ID, and only its
+// job shows that it is etcd.
+func nativeInstances() string {
+	of := func(s scope) string {
+		return "last_over_time(" + s.of("etcd_server_id") + "[$__range]) or " + s.of("up", promql.Guess) + " == 0"
+	}
+	return most("group", "instance", of(`job=~"$job",cluster=~"$cluster"`)+" or "+of(`job=~"$job",job=~"$cluster",cluster=""`))
+}
+
+// nativeAlarms is 1 for an alarm that is raised, and 0 for one that was. etcd's gauge may stay up after
+// the alarm is disarmed, so this has the same exceptions as EtcdServerAlarmActive.
+func nativeAlarms() string {
+	const by = "cluster, job, alarm_type"
+	gauge := instances.of("etcd_debugging_server_alarms")
+	written := instances.gauge(perInstance, "etcd_mvcc_put_total") + " > " + instances.gauge(perInstance, "etcd_server:puts_at_alarm")
+	raised := gauge + " > 0\nunless on (cluster, job, instance) " + written +
+		"\nunless on (cluster, job, instance, server_id, alarm_type) " + instances.of("etcd_server:alarm_disarmed")
+	return most("group", by, raised) + "\nor\n0 * " + most("group", by, gauge)
+}
+
 // nativeQuotaShare leaves out members without a quota, which report -1.
 func nativeQuotaShare() string {
 	return instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes") + "\n/\n(" + instances.gauge(perInstance, "etcd_server_quota_backend_bytes") + " > 0)"
@@ -48,15 +70,15 @@ func unapplied() string {
 }
 
 // nativeState adds up 1 for a member that sees a leader, 2 for one that leads,
-// and 4 for a learner. It is -1 for a target that cannot be scraped.
+// and 4 for a learner. It is -1 for a target that cannot be scraped, and -2 if a metric is missing.
 func nativeState() string {
 	has := instances.gauge(perInstance, "etcd_server_has_leader")
 	return has + "\n+ 2 * " + instances.gauge(perInstance, "etcd_server_is_leader") +
 		"\n+ 4 * " + instances.gauge(perInstance, "etcd_server_is_learner") +
-		"\nor " + instances.gauge(perInstance, "up") + " * 0 - 1"
+		"\nor " + has + " == 0\nor -1 - " + instances.gauge(perInstance, "up")
 }
 
-var nativeWords = says(-1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
+var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
 	3, "leader", "blue", 4, "learner, no leader", "orange", 5, "learner", "purple")
 
 func nativeVitals() []*panel {
@@ -65,25 +87,26 @@ func nativeVitals() []*panel {
 		stat("Members scraped", "Targets that export etcd's metrics.", now("scraped", "count("+instances.gauge(perInstance, "etcd_server_has_leader")+")")).
 			colors("blue").size(4, 4),
 		stat("Targets down", "Members that cannot be scraped: either the member is down, or only its metrics are unavailable.",
-			now("down", "count("+instances.gauge(perInstance, "up")+" == 0)\nor\n0 * count("+instances.gauge(perInstance, "up")+")")).
-			colors("green", 1, "red").size(4, 4),
+			now("down", count(instances.gauge(perInstance, "up"), "== 0"))).
+			colors("green", 1, "orange").size(4, 4),
 		stat("Without leader", "Members that see no leader. If it is all of them, the quorum is lost.",
-			now("without leader", "count("+instances.gauge(perInstance, "etcd_server_has_leader")+" == 0)\nor\n0 * count("+instances.gauge(perInstance, "etcd_server_has_leader")+")")).
+			now("without leader", count(instances.gauge(perInstance, "etcd_server_has_leader"), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
 		stat("Leader", "The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
-			now("{{instance}}", instances.gauge(perInstance, "etcd_server_is_leader")+" == 1")).
-			names().colors("blue").empty("no leader").runbooks("EtcdServerMultipleLeaders").size(4, 4),
-		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count.",
-			now("{{cluster}} {{job}}", "round("+most("max", perJob, elections)+")")).colors("orange").words(upTo(3, "green")).
+			now("{{cluster}} {{job}} {{instance}}", instances.gauge(perInstance, "etcd_server_is_leader")+" == 1\nor on (cluster, job)\n"+
+				instances.gauge(perJob, "etcd_server_has_leader")+" == 0")).
+			names().words(leaderWords).runbooks("EtcdServerMultipleLeaders").size(4, 4),
+		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count. The limit of the alert depends on the number of members.",
+			now("{{cluster}} {{job}}", most("max", perJob, elections))).decimals(0).colors("blue").
 			runbooks("EtcdServerLeaderFlapping").size(4, 4),
-		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports them, but not after a restart. With etcd-monitor, they are reliable for every version.",
-			now("{{cluster}} {{job}} {{alarm_type}}", instances.gauge("cluster, job, alarm_type", "etcd_debugging_server_alarms")+" > bool 0")).
-			words(says(0, "no", "green", 1, "RAISED", "red")).runbooks("EtcdServerAlarmActive").empty("none").size(4, 4),
+		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports an alarm once it is raised, and not after a restart, so this is unknown on most clusters. With etcd-monitor, they are reliable for every version.",
+			now("{{cluster}} {{job}} {{alarm_type}}", nativeAlarms())).
+			names().words(says(0, "disarmed", "green", 1, "RAISED", "red")).runbooks("EtcdServerAlarmActive").size(4, 4),
 		timeline("Members", "The role that each member reports.", q("{{instance}}", nativeState())).words(nativeWords).size(24, 7).
 			runbooks("EtcdServerMemberDown"),
 		nativeTable(),
 		firing("Firing alerts of the rules that need only etcd's own metrics.", column{title: "Instance", label: "instance"},
-			most("max", "severity, alertname, cluster, instance", `ALERTS{alertname=~"Etcd.*",origin="native",alertstate="firing",severity!="none",cluster=~"$cluster|"}`)).size(10, 7),
+			most("max", "severity, alertname, cluster, instance", `ALERTS{alertname=~"Etcd.*",origin="native",alertstate="firing",severity!="none",cluster=~"$cluster|"}`)).size(24, 6),
 	}
 }
 
@@ -97,7 +120,7 @@ func nativeTable() *panel {
 		column{title: "Quota used", query: nativeQuotaShare(), unit: "percentunit", steps: steps("green", 0.8, "orange", 0.95, "red"), width: 100},
 		column{title: "To apply", query: unapplied(), whole: true, width: 90},
 		column{title: "Started", query: g(perInstance, "process_start_time_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
-	).size(14, 7).sorted("Instance")
+	).size(24, 7).sorted("Instance")
 }
 
 func nativeRequests() []*panel {
@@ -125,13 +148,13 @@ func nativeRequests() []*panel {
 			runbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
 		graph("Errors by method and code", "Per second, including errors caused by clients.",
 			q("{{instance}} {{grpc_method}}: {{grpc_code}}", handled("cluster, job, instance, grpc_method, grpc_code", `grpc_code!="OK"`)+" > 0")).
-			unit("reqps").empty("No errors"),
+			unit("reqps").empty("only requests that failed are drawn"),
 		graph("Latency by method, p99", "As measured by etcd, which requires --metrics=extensive. The latency probes of etcd-monitor do not.",
 			q("{{cluster}} {{job}} {{grpc_method}}", positive(instances.quantile("0.99", "cluster, job, grpc_method", "grpc_server_handling_seconds", only)))).
-			unit("s").logarithmic().runbooks("EtcdServerGRPCRequestsSlow").empty("Start etcd with --metrics=extensive"),
+			unit("s").logarithmic().runbooks("EtcdServerGRPCRequestsSlow").empty("requires etcd with --metrics=extensive"),
 		graph("Latency by type, p99", "From request to response. etcd 3.7 and later.",
 			q("{{cluster}} {{job}} {{type}}", positive(instances.quantile("0.99", "cluster, job, type", "etcd_server_request_duration_seconds")))).
-			unit("s").logarithmic().empty("Requires etcd 3.7 or later"),
+			unit("s").logarithmic().empty("requires etcd 3.7 or later"),
 		graph("Streams", "Open watch and lease streams.",
 			q("{{instance}} watch", streams("Watch")), q("{{instance}} lease", streams("LeaseKeepAlive"))).unit("short"),
 	}
@@ -171,7 +194,7 @@ func nativeDisk() []*panel {
 			fixedLimits(0.25).runbooks("EtcdServerBackendCommitSlow"),
 		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			q("{{instance}}", nativeQuotaShare())).unit("percentunit").fixedLimits(0.8, 0.95).
-			runbooks("EtcdServerDatabaseNearQuota").empty("No member has a quota"),
+			runbooks("EtcdServerDatabaseNearQuota").empty("requires a member with a quota"),
 		graph("Database", "Size of the database file, and the space in use.", q("{{instance}} file", size), q("{{instance}} in use", inUse)).
 			unit("bytes").runbooks("EtcdServerDatabaseFillingUp"),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", q("{{instance}}", size+"\n-\n"+inUse)).
@@ -191,10 +214,10 @@ func nativeNetwork() []*panel {
 			q("{{instance}} in", "-"+instances.rate(perInstance, "etcd_network_client_grpc_received_bytes_total"))).unit("binBps"),
 		graph("Peers", "Bytes per second sent to peers, and received from them (below zero).",
 			q("{{instance}} out", peers("etcd_network_peer_sent_bytes_total")),
-			q("{{instance}} in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("A single member has no peers"),
+			q("{{instance}} in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("requires more than one member"),
 		graph("Peer round trips, p99", "From each member to each peer. Peers appear with their IDs. Dashed line: the alert threshold.",
 			q("{{instance}} to {{To}}", instances.quantile("0.99", "cluster, job, instance, To", "etcd_network_peer_round_trip_time_seconds"))).
-			unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdServerPeerRoundTripSlow").empty("A single member has no peers"),
+			unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdServerPeerRoundTripSlow").empty("requires more than one member"),
 	}
 }
 

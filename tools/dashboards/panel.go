@@ -63,7 +63,9 @@ func lastValue() map[string]any {
 
 // timeline shows states as coloured bars over time.
 func timeline(title, description string, targets ...target) *panel {
-	p := panelOf("state-timeline", title, description, 24, 6, targets).colors("text")
+	p := panelOf("state-timeline", title, description, 24, 6, targets)
+	// Coloured by thresholds, a timeline ignores the words for its values: grafana/grafana#71804.
+	p.FieldConfig.Defaults.Color = &color{Mode: "fixed", FixedColor: grey}
 	p.FieldConfig.Defaults.Custom = map[string]any{"lineWidth": 0, "fillOpacity": 80}
 	p.Options = map[string]any{
 		"showValue": "auto", "rowHeight": 0.85, "mergeValues": true, "alignValue": "left",
@@ -76,6 +78,7 @@ func timeline(title, description string, targets ...target) *panel {
 // bars shows the latest values as bars.
 func bars(title, description string, targets ...target) *panel {
 	p := panelOf("bargauge", title, description, 8, 8, targets).colors("green")
+	p.FieldConfig.Defaults.Min = new(0.0) // Otherwise the smallest value has no bar.
 	p.Options = map[string]any{
 		"displayMode": "basic", "orientation": "horizontal", "valueMode": "color", "namePlacement": "auto", "showUnfilled": true,
 		"sizing": "auto", "minVizWidth": 8, "minVizHeight": 16, "maxVizHeight": 40,

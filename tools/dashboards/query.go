@@ -68,22 +68,14 @@ func jobAsCluster(query string) string {
 func positive(query string) string { return "(" + query + ") > 0" }
 
 // limit is a threshold; for several clusters, the strictest one.
-func limit(name string) string {
-	return "min(" + clusters.gauge(perCluster, "etcd_monitor_threshold", fmt.Sprintf("name=%q", name)) + ")"
-}
+func limit(name string) string { return "min(" + threshold(name) + ")" }
 
 // orZero returns query, or 0 where only base has a value.
 func orZero(query, base string) string { return fmt.Sprintf("(%s or %s * 0)", query, base) }
 
-// count returns the number of results, and 0 for none: an empty result would look
-// as if there were no exporter.
-func count(query string) string {
-	return "count(" + query + ")\nor\n0 * count(" + clusters.gauge(perCluster, "etcd_monitor_cluster_up") + ")"
-}
-
 // quorum is 1 or 0, or -1 if unknown.
 func quorum() string {
-	return clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + clusters.gauge(perCluster, "etcd_monitor_cluster_quorum_unknown")
+	return clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum") + "\nor\n-" + knownClusters()
 }
 
 // leader is 1 for the member that leads, confirmed by a read.
@@ -93,15 +85,15 @@ func leader() string {
 }
 
 // state encodes the state of a member: the sum of 1 if it responds, 2 if it
-// serves linearizable reads, 4 if it leads, and 8 if it is a learner, or -1 if
-// nothing is known. stateWords has the texts for it.
+// serves linearizable reads, 4 if it leads, and 8 if it is a learner. It is 2 if it is only known
+// to respond, and -1 if nothing is known. stateWords has the texts for it.
 func state() string {
-	up := members.gauge(perMember, "etcd_monitor_member_up")
-	return up +
-		"\n+ 2 * " + orZero(members.gauge(perMember, "etcd_monitor_member_confirmed"), up) +
-		"\n+ 4 * " + orZero(members.gauge(perMember, "etcd_monitor_member_is_leader"), up) +
-		"\n+ 8 * " + orZero(members.gauge(perMember, "etcd_monitor_member_is_learner"), up) +
-		"\nor " + members.gauge(perMember, "etcd_monitor_member_configured") + " * 0 - 1"
+	of := func(metric string) string { return members.gauge(perMember, metric) }
+	up := of("etcd_monitor_member_up")
+	return up + " + 8 * (" + of("etcd_monitor_member_is_learner") + " == 1)" +
+		"\nor (" + up + " == 1) + 2 * " + of("etcd_monitor_member_confirmed") + " + 4 * " + of("etcd_monitor_member_is_leader") +
+		"\nor 2 * " + up +
+		"\nor -" + knownMembers()
 }
 
 // alarms is the number of active alarms.
@@ -137,10 +129,16 @@ func (s scope) errorRatio(by string) string {
 // alerts selects firing alerts, with the labels that tell them apart. Alerts on
 // etcd's own metrics are left out, since they duplicate these; the native
 // dashboard shows them.
-func (s scope) alerts() string {
-	return most("max", "severity, alertname, cluster, member", s.of("ALERTS", `alertname=~"Etcd.*"`, `origin!="native"`, `alertstate="firing"`, `severity!="none"`))
+func (s scope) alerts(severities string) string {
+	return most("max", "severity, alertname, cluster, member", s.of("ALERTS", `alertname=~"Etcd.*"`, `origin!="native"`, `alertstate="firing"`, severities))
 }
 
-// everywhere selects all alerts, including those without a cluster, such as the
-// exporter's own.
-const everywhere scope = `cluster=~"$cluster|"`
+// Alerts of the severity info are listed, but they are not counted as problems.
+const listed, problems = `severity!="none"`, `severity!~"none|info"`
+
+// noCluster selects the alerts that name no cluster, such as the exporter's own.
+const noCluster scope = `cluster=""`
+
+func allAlerts(severities string) string {
+	return clusters.alerts(severities) + "\nor\n" + noCluster.alerts(severities)
+}

@@ -19,7 +19,7 @@ type column struct {
 // table has one row for each combination of the key labels. The key columns
 // come first; each further column is a query.
 func table(title, description string, keys []column, columns ...column) *panel {
-	p := panelOf("table", title, description, 24, 8, nil)
+	p := panelOf("table", title, description, 24, 8, nil).colors("text")
 	p.FieldConfig.Defaults.Custom = map[string]any{"align": "auto", "inspect": false, "filterable": true, "cellOptions": map[string]any{"type": "auto"}}
 	p.Options = map[string]any{"showHeader": true, "frameIndex": 0, "cellHeight": "sm"}
 
@@ -45,6 +45,7 @@ func table(title, description string, keys []column, columns ...column) *panel {
 		case c.title == "":
 			hidden[value] = true
 		case c.label == "":
+			c.words = orMissing(c.words, "–")
 			place(value, c)
 		default:
 			hidden[value] = true
@@ -63,7 +64,7 @@ func (c column) properties() []property {
 	out := []property{}
 	add := func(id string, value any) { out = append(out, property{id, value}) }
 	if c.width > 0 {
-		add("custom.width", c.width)
+		add("custom.width", max(c.width, 20+8*len(c.title))) // Grafana cuts off a title that does not fit.
 	}
 	if c.unit != "" {
 		add("unit", c.unit)
@@ -100,15 +101,11 @@ func says(all ...any) []mapping {
 	return []mapping{{"value", options}}
 }
 
-// upTo colours the values up to a limit. A threshold would give the limit itself the colour above it.
-func upTo(limit float64, color string) []mapping {
-	return []mapping{{"range", map[string]any{"from": 0, "to": limit, "result": result{Color: color}}}}
-}
-
 var (
-	quorumWords = says(1, "yes", "green", 0, "LOST", "red", -1, "unknown", "orange")
-	upWords     = says(1, "yes", "green", 0, "NO", "red")
-	stateWords  = says(-1, "unknown", "text", 0, "down", "red", 1, "up, unconfirmed", "orange", 3, "follower", "green",
+	quorumWords = says(1, "yes", "green", 0, "LOST", "red", -1, "unknown", grey)
+	leaderWords = says(1, "leads", "blue", 0, "no leader", "red")
+	upWords     = says(1, "yes", "green", 0, "NO", "red", -1, "unknown", grey)
+	stateWords  = says(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
 		5, "leads, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
-	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue")
+	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green")
 )

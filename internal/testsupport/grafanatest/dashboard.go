@@ -52,9 +52,17 @@ type Panel struct {
 	Datasource               Source
 	Targets                  []Target
 	FieldConfig              FieldConfig
-	Options                  Options
-	Transformations          []Transformation
+	Options                  struct{ TextMode string }
 	Links                    []Link
+
+	text json.RawMessage
+}
+
+// UnmarshalJSON also keeps the whole text, for Grafana's library.
+func (p *Panel) UnmarshalJSON(text []byte) error {
+	type fields Panel
+	p.text = slices.Clone(text)
+	return json.Unmarshal(text, (*fields)(p))
 }
 
 // Target is a query of a panel.
@@ -74,28 +82,8 @@ type FieldConfig struct {
 // Field is how a field's values are displayed.
 type Field struct {
 	Unit, NoValue string
-	Decimals      *int
-	Min, Max      *float64
-	Color         struct{ Mode, FixedColor string }
-	Mappings      []Mapping
-	Thresholds    Thresholds
-	Links         []Link
+	Color         struct{ Mode string }
 	Custom        map[string]any
-}
-
-// Mapping replaces values with text.
-type Mapping struct {
-	Type    string
-	Options json.RawMessage
-}
-
-// Thresholds colour values from a number on. The first step has no number.
-type Thresholds struct {
-	Mode  string
-	Steps []struct {
-		Value *float64
-		Color string
-	}
 }
 
 // Override is how the fields that a matcher selects are displayed.
@@ -104,29 +92,6 @@ type Override struct {
 	Properties []struct {
 		ID    string
 		Value json.RawMessage
-	}
-}
-
-// Options combines the options of all panel types that we use.
-type Options struct {
-	TextMode, DisplayMode string
-	SortBy                []SortBy
-	Legend                struct{ DisplayMode string }
-}
-
-// SortBy is a column by which a table is sorted.
-type SortBy struct {
-	DisplayName string
-	Desc        bool
-}
-
-// Transformation changes query results before they are displayed.
-type Transformation struct {
-	ID      string
-	Options struct {
-		ExcludeByName map[string]bool
-		RenameByName  map[string]string
-		IndexByName   map[string]int
 	}
 }
 

@@ -1,5 +1,4 @@
-// Package grafanatest imitates Grafana in tests, and for the pictures in docs/.
-// It reads Grafana's dashboard JSON, replaces variables with values, sends the
-// panels' queries to Prometheus, and turns the results into table rows. It
-// supports only what our dashboards use, and fails if it finds anything else.
+// Package grafanatest finds out what a person sees on a dashboard. It does the part of Grafana's server:
+// it replaces variables with values and sends the queries to Prometheus. Grafana's own library, which
+// tools/display runs, turns the results into text and colour.
 package grafanatest

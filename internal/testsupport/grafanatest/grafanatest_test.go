@@ -3,7 +3,6 @@ package grafanatest
 import (
 	"fmt"
 	"io"
-	"math"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -55,35 +54,6 @@ func answers(t *testing.T, by map[string]string) Prometheus {
 
 func vector(series ...string) string {
 	return `{"status":"success","data":{"resultType":"vector","result":[` + strings.Join(series, ",") + `]}}`
-}
-
-// TestTable: as in Grafana, rows are merged if they agree in all fields that
-// both of them have. Missing values are empty.
-func TestTable(t *testing.T) {
-	d, err := Read([]byte(`{"panels": [{"type": "table", "targets": [
-		{"refId": "A", "expr": "a", "instant": true}, {"refId": "B", "expr": "b", "instant": true}, {"refId": "C", "expr": "c", "instant": true}],
-		"options": {"sortBy": [{"displayName": "Cluster", "desc": true}]},
-		"transformations": [{"id": "merge"}, {"id": "organize", "options": {
-			"excludeByName": {"Time": true, "Value #B": true}, "indexByName": {"cluster": 0, "member": 1},
-			"renameByName": {"cluster": "Cluster", "Value #A": "Up", "Value #C": "Down", "member": "Leader"}}}]}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := answers(t, map[string]string{
-		"a": vector(`{"metric":{"cluster":"x"},"value":[0,"1"]}`, `{"metric":{"cluster":"y"},"value":[0,"0"]}`),
-		"b": vector(`{"metric":{"cluster":"x","member":"m0"},"value":[0,"1"]}`),
-		"c": vector(),
-	})
-	v := &View{Dashboard: d, Prometheus: p, Step: time.Second}
-	table, err := v.Table(t.Context(), d.Panels[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	nothing := math.NaN()
-	want := Table{[]string{"Cluster", "Leader", "Up"}, [][]Cell{{{"y", nothing}, {"", nothing}, {"", 0}}, {{"x", nothing}, {"m0", nothing}, {"", 1}}}}
-	if fmt.Sprint(table) != fmt.Sprint(want) {
-		t.Errorf("%v, want %v", table, want)
-	}
 }
 
 // TestOpen: a variable may depend on earlier ones, and a regular expression can

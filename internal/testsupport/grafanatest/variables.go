@@ -26,12 +26,13 @@ type View struct {
 
 	chosen Values
 	listed map[string][]string // the values that each variable offers
+	loaded map[Target][]result // what Load need not ask again
 }
 
 // Open opens a dashboard: it finds the possible values of the variables, in
 // order, because a variable may depend on earlier ones.
 func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from, to time.Time, step time.Duration) (*View, error) {
-	v := &View{d, p, from, to, step, Values{}, map[string][]string{}}
+	v := &View{d, p, from, to, step, Values{}, map[string][]string{}, map[Target][]result{}}
 	for _, variable := range d.Templating.List {
 		v.chosen[variable.Name] = []string{All}
 		if c, ok := chosen[variable.Name]; ok {

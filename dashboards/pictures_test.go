@@ -1,0 +1,63 @@
+package dashboards
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// pictures has the selection for each picture, and the heading at which it ends.
+var pictures = map[string]struct {
+	chosen grafanatest.Values
+	until  string
+}{
+	"fleet":     {until: "Certificates and monitoring"},
+	"cluster":   {chosen: ofClusters(memberDown), until: "Latency"},
+	"member":    {chosen: grafanatest.Values{"cluster": {memberDown}, "member": {"etcd.a"}}, until: "Requests"},
+	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, until: "Trends"},
+	"native":    {chosen: ofClusters(quorumLost), until: "Requests"},
+}
+
+// TestPictures draws the pictures of the manual from the recorded scenes.
+func TestPictures(t *testing.T) {
+	out := os.Getenv("ETCD_MONITOR_PICTURES")
+	if out == "" {
+		t.Skip("make dashboard-pictures runs it")
+	}
+
+	const width, rowHeight = 1800, 38
+	r, all := readRecording(t).replay(t), bundled(t)
+	pages, heights := map[string]grafanatest.Page{}, map[string]int{}
+	for name, picture := range pictures {
+		panels := all[name].Panels
+		end := slices.IndexFunc(panels, func(p grafanatest.Panel) bool { return p.Title == picture.until })
+		page, err := r.open(t, all[name], picture.chosen).Load(t.Context(), panels[:end]...)
+		must(t, err)
+		pages[name], heights[name] = page, panels[end].GridPos.Y*rowHeight+8
+	}
+
+	document := filepath.Join(t.TempDir(), "pages.html")
+	must(t, os.WriteFile(document, grafanatest.Node(t, "pictures", pages), 0o600))
+
+	for name, height := range heights {
+		file := filepath.Join(out, "dashboard-"+name+".png")
+		browser := suite.Command(t, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars",
+			"--host-resolver-rules=MAP * ~NOTFOUND", "--disable-background-networking", "--user-data-dir="+t.TempDir(),
+			"--enable-logging=stderr", "--virtual-time-budget=3000", fmt.Sprintf("--window-size=%d,%d", width, height),
+			"--screenshot="+file, "file://"+document+"#"+name)
+		if log, err := browser.CombinedOutput(); err != nil || bytes.Contains(log, []byte("Uncaught")) {
+			t.Fatalf("chromium: %v\n%s", err, log)
+		}
+
+		if _, err := exec.LookPath("pngquant"); err == nil {
+			must(t, suite.Command(t, "pngquant", "--force", "--ext", ".png", file).Run())
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package main
+
+// backups judges the backups of each cluster as the three alerts on them do.
+func backups() *panel {
+	of := func(metric string) string { return clusters.gauge(perCluster, metric) }
+	number, tested := of("etcd_monitor_snapshots"), of("etcd_monitor_snapshots_proven")
+	newest, newestTested := of("etcd_monitor_snapshot_last_success_timestamp_seconds"), of("etcd_monitor_snapshot_last_proven_timestamp_seconds")
+	maxAge := threshold("snapshot_max_age_seconds")
+
+	state := column{
+		title: "Backup",
+		query: firstOf(
+			"("+of("etcd_monitor_snapshots_readable")+" == 0) + 3",
+			"("+number+" == 0) + 2",
+			is("time() - "+newest, ">", maxAge),
+			"-"+knownClusters()),
+		words: says(-1, "unknown", grey, 0, "recent", "green", 1, "TOO OLD", "orange", 2, "NONE", "orange", 3, "UNREADABLE", "orange"),
+	}
+	test := column{
+		title: "Tested",
+		query: firstOf(
+			"("+tested+" == 0) + 3 and "+number+" > 0",
+			"0 * ("+newestTested+" >= "+newest+")",
+			"1 + "+is("time() - "+newestTested, ">", "7 * "+maxAge)+" and "+newest),
+		words: says(0, "the newest", "green", 1, "an earlier one", "blue", 2, "TOO LONG AGO", "orange", 3, "NONE", "orange"),
+	}
+
+	return table("Backups", "The newest backup of each cluster, and which one has passed a test restore. Unknown unless the configuration has the location of the backups.",
+		[]column{{title: "Cluster", label: "cluster"}},
+		state,
+		column{title: "Age", query: "time() - " + newest, unit: "dtdurations"},
+		column{title: "Size", query: of("etcd_monitor_snapshot_last_size_bytes"), unit: "bytes"},
+		test,
+		column{title: "Age of the tested one", query: "time() - " + newestTested, unit: "dtdurations"},
+		column{title: "Number", query: number, whole: true},
+	).sorted("Cluster").runbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
+}
