@@ -24,7 +24,11 @@ func (s *Sinks) serveMail(l net.Listener) (stop func()) {
 	srv.AllowInsecureAuth = true
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = srv.Serve(l) })
-	return func() { _ = srv.Close(); serving.Wait() }
+	return func() {
+		_ = srv.Close()
+		_ = l.Close() // the server does not know it yet if the test ends at once
+		serving.Wait()
+	}
 }
 
 // session is one SMTP connection.
