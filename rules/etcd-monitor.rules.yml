@@ -263,9 +263,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-  # Network partitions, split brain, and two clusters configured as one.
-  - name: etcd-monitor-partition
-    rules:
       # Every election looks like this for one to three seconds. A member that the
       # exporter cannot reach is down, not partitioned: it does not have this
       # series.
@@ -294,6 +291,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # This mutes EtcdQuorumLost. So it is in the same group, to fire at the same moment,
+      # and it stays for longer.
       - alert: EtcdNetworkPartition
         expr: >-
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
@@ -303,7 +302,7 @@ groups:
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
-        keep_firing_for: 3m
+        keep_firing_for: 6m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
           summary: 'A network partition has cost etcd cluster {{ $labels.cluster }} its quorum: {{ $labels.member }} is cut off.'
@@ -315,6 +314,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+  # Exporters that disagree, split brain, and two clusters configured as one.
+  - name: etcd-monitor-partition
+    rules:
       # The strongest evidence of a partition: two exporters in different places
       # disagree, because one of them is on the side without a quorum.
       - alert: EtcdNetworkPartition
@@ -758,6 +760,9 @@ groups:
 
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
+      #
+      # Alertmanager drops the resolution of a muted alert. So this one and the next stay
+      # until EtcdAlarmActive has ended, if they were sent before it: a minute after `for`.
       - alert: EtcdDatabaseNearQuota
         expr: >-
           etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
@@ -765,6 +770,11 @@ groups:
           or
           etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
           > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          and on (cluster, member)
+          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
+          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -791,6 +801,11 @@ groups:
           etcd_monitor:db_quota_ratio
           and on (cluster, member) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
           and on (cluster) etcd_monitor:unobserved
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          and on (cluster, member)
+          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="critical"} + 6 * 60
+          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -1190,7 +1205,7 @@ groups:
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
           unless on (cluster, op) (
             etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
-            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active",alertstate="firing"}[35m])
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -1515,7 +1530,7 @@ groups:
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
           unless on (cluster) (
             etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
-            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active",alertstate="firing"}[125m])
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
@@ -1797,14 +1812,14 @@ groups:
         for: 5m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down.'
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           description: >-
             Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
             this exporter monitors could fail without an
             alert{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}. Not monitored now:
             {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
             and others, {{ len . }} in total{{ end }}{{ end }}.
-          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           command: curl -sS $MONITOR/-/healthy
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
@@ -2128,3 +2143,24 @@ groups:
           command: etcd-monitor check prometheus URL
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
+
+  # What keeps the consequences of a fault from being reported too.
+  - name: etcd-monitor-causes
+    rules:
+      # Never sent. Alertmanager mutes consequences by the kind of their cause, and this
+      # alert has the kind of each other one, for longer: a consequence stays in a range of
+      # five minutes, and may fire before a cause with a long `for`. Only the first twelve
+      # minutes of waiting count, or a cause that never fires could mute for ever.
+      - alert: EtcdFaultKnown
+        expr: >-
+          group by (cluster, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: exporter, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

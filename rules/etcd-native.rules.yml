@@ -721,7 +721,7 @@ groups:
             and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
             and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",alertstate="firing"}[5m])
+          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -753,12 +753,12 @@ groups:
             )
             and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",alertstate="firing"}[5m])
+          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
           unless on (cluster, via) (
             label_replace(label_join(
               etcd_server:grpc_errors:rate5m <= 0.003 * etcd_server:grpc_requests:rate5m
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            and on (cluster) last_over_time(ALERTS{origin=~"native|exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active",alertstate="firing"}[125m])
+            and on (cluster) last_over_time(ALERTS{origin=~"native|exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
           )
         for: 15m
         labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
@@ -1359,4 +1359,22 @@ groups:
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus URL
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # What keeps the consequences of a fault from being reported too.
+  - name: etcd-native-causes
+    rules:
+      # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
+      - alert: EtcdServerFaultKnown
+        expr: >-
+          group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: native, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

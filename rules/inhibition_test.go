@@ -29,7 +29,16 @@ func apiServer(name, severity string, labels ...string) alerttest.Alert {
 	return of("EtcdAPIServer"+name, severity, append(labels, "origin", "apiserver", "kind", name)...)
 }
 
+// known returns the alert that surrounds one of the exporter's in time.
+func known(a alerttest.Alert) alerttest.Alert {
+	l := a.Labels
+	return exporter("EtcdFaultKnown", "none", l["kind"], "member", l["member"], "alarm", l["alarm"], "fault_severity", l["severity"])
+}
+
 var (
+	cutOff      = exporter("EtcdNetworkPartition", "warning", "network_partition", "member", "m1")
+	slowDisk    = exporter("EtcdWALFsyncSlow", "warning", "wal_fsync_slow", "member", "m0")
+	latencyPage = exporter("EtcdLatencySLOBurn", "critical", "latency_slo_burn")
 	quorumLost  = exporter("EtcdQuorumLost", "critical", "quorum_lost")
 	unreachable = exporter("EtcdClusterUnreachable", "critical", "cluster_unreachable")
 	noSpace     = exporter("EtcdAlarmActive", "critical", "alarm_active", "alarm", "NOSPACE", "member", "m0")
@@ -103,7 +112,31 @@ var mutes = []struct {
 	{memberDown, exporter("EtcdProbeLatencyHigh", "warning", "probe_latency", "member", "m0", "op", "write"), true},
 	{memberDown, exporter("EtcdProbeLatencyHigh", "warning", "probe_latency", "member", "m1", "op", "write"), false},
 	{native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), native("EtcdServerHeartbeatSendFailures", "warning", "heartbeat_send_failures", "instance", "m0:2379"), true},
-	{memberDown, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), false}, // warns of the next failure
+	{memberDown, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), true},
+	{cutOff, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), true},
+	{native("EtcdServerMemberDown", "warning", "member_down"), exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), false},
+
+	// Consequences are muted before and after the alert on their cause, but a page only by a page.
+	{known(memberDown), native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), true},
+	{known(quorumLost), latencyPage, true},
+	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m1"), true},
+	{known(cutOff), exporter("EtcdGRPCErrorBudgetBurn", "warning", "grpc_error_budget_burn"), true},
+	{known(cutOff), exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget_burn"), false},
+	{known(slowDisk), exporter("EtcdProbeLatencyHigh", "warning", "latency_high", "member", "m1"), true},
+	{known(slowDisk), latencyPage, false},
+	{known(exporter("EtcdWALFsyncSlow", "critical", "wal_fsync_slow", "member", "m0")), latencyPage, true},
+
+	// Neither a second fault is hidden, nor the same one when it comes back, nor what a repair has left.
+	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m2"), false},
+	{known(cutOff), memberDown, false},
+	{known(cutOff), slowDisk, false},
+	{known(slowDisk), exporter("EtcdBackendCommitSlow", "warning", "backend_commit_slow", "member", "m1"), false},
+	{known(slowDisk), exporter("EtcdPeerRoundTripSlow", "warning", "peer_round_trip_slow", "member", "m0"), false},
+	{known(slowDisk), slowDisk, false},
+	{known(quorumLost), quorumLost, false},
+	{known(partition), quorumLost, false},
+	{known(quorumLost), memberDown, false},
+	{known(noSpace), exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), false},
 
 	// What the API server sees.
 	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseNearQuota", "warning", "storage", "etcd-0"), true},

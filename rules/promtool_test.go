@@ -217,6 +217,10 @@ func cached[T any](f func(string) T) func(string) T {
 
 // matches reports whether a rule may write series with the labels of a selector.
 func (r rule) matches(s selector) bool {
+	// It reads every other alert, and no rule reads it.
+	if strings.HasSuffix(r.Alert, "FaultKnown") && s.name != r.Alert && s.labels["alertname"] == nil {
+		return false
+	}
 	for name, pattern := range s.labels {
 		label, known := r.Labels[name] // otherwise it comes from the expression
 		if name == "alertname" {

@@ -68,7 +68,7 @@ const exporterRules = "etcd-monitor.rules.yml"
 // exporterAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const exporterAlerts = `
-EtcdMetricsMissing EtcdMonitorNeverUp EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
+EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
 EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
 EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
 EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
@@ -136,6 +136,10 @@ func TestLabels(t *testing.T) {
 				continue
 			}
 			names := slices.Sorted(maps.Keys(r.Labels))
+			follows := strings.HasSuffix(r.Alert, "FaultKnown")
+			if follows { // it has the kind of another alert
+				names = append([]string{"kind"}, names...)
+			}
 			if !slices.Equal(names, []string{"kind", "origin", "severity", "type"}) {
 				t.Errorf("%s has the labels %v, but must have kind, origin, severity and type", r.Alert, names)
 			}
@@ -146,7 +150,7 @@ func TestLabels(t *testing.T) {
 				t.Errorf("%s has the type %q, but the types are %v", r.Alert, r.Labels["type"], slices.Sorted(maps.Keys(types)))
 			}
 			seen[r.Labels["type"]] = true
-			quiet := strings.HasSuffix(r.Alert, "DefragRunning") || r.Alert == "EtcdMonitorWatchdog"
+			quiet := follows || strings.HasSuffix(r.Alert, "DefragRunning") || r.Alert == "EtcdMonitorWatchdog"
 			switch s := r.Labels["severity"]; {
 			case s == "none" && (quiet || r.Alert == "EtcdMonitorDown"): // this one mutes before the other pages
 			case !quiet && slices.Contains([]string{"info", "warning", "critical"}, s):

@@ -75,9 +75,10 @@ func breakAndMend(t *testing.T, p pace) {
 	took("EtcdMemberDown", a.notified(a.scaled(8*time.Minute), "EtcdMemberDown", "one", false, onWarning...), memberWithin)
 	// Notifications that are suppressed because of another alert.
 	a.muted("EtcdMemberDown", "two")
+	a.muted("EtcdNoFaultTolerance", "one")
 	a.muted("EtcdServerMemberDown", "one")
 	a.muted("EtcdServerQuorumLost", "two")
-	faults := []string{"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one", "EtcdNoFaultTolerance one"}
+	faults := []string{"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one"}
 	a.nothingElse("faults", slow, faults...)
 
 	etcdtest.OK(t, down.Restart(t.Context()))

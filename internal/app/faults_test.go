@@ -91,7 +91,7 @@ var (
 // noFault ends with an alarm, which shows that the rules would have noticed a fault.
 func noFault(r *trial) {
 	p := r.withRules()
-	others := `alertname!="EtcdMonitorWatchdog"`
+	others := `alertname!~"EtcdMonitorWatchdog|.*FaultKnown"`
 	if os.Getenv(suite.Soaking) == "" {
 		others += `,type!="high_latency"` // other tests use the machine, and make etcd slow indeed
 	}

@@ -176,7 +176,7 @@ func TestSoakVictoriaMetrics(t *testing.T) {
 		})
 	}
 	// VictoriaMetrics counts the first value of a counter as an increase, as the manual says.
-	same(`ALERTS{alertstate="firing",alertname!="EtcdServerLeaderFlapping"}`, "alertname", "severity", "cluster", "member", "instance")
+	same(`ALERTS{alertstate="firing",alertname!~"EtcdServerLeaderFlapping|.*FaultKnown"}`, "alertname", "severity", "cluster", "member", "instance")
 	rulesWork(t, vmalert)
 }
 

@@ -98,11 +98,11 @@ tests:
               dashboard_url: /d/etcd-monitor-cluster
           - exp_labels: {instance: 'a:8080', job: monitoring, severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: etcd-monitor a:8080 is down.
+              summary: etcd-monitor a:8080 is down, so nothing monitors etcd cluster prod.
               description: >-
                 Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail
                 without an alert. Not monitored now: prod.
-              resolved: etcd-monitor a:8080 was down.
+              resolved: etcd-monitor a:8080 was down, so nothing monitored etcd cluster prod.
               command: curl -sS $MONITOR/-/healthy
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster

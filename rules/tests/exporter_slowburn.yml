@@ -60,5 +60,7 @@ tests:
         expr: ALERTS{alertname="EtcdGRPCErrorsSlowBurn",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdGRPCErrorsSlowBurn",alertstate="firing",cluster="three",severity="warning",origin="exporter",kind="grpc_errors_slow_burn",type="errors"}'}
-      - {eval_time: 4h45m, expr: 'count by (cluster) (ALERTS{alertname="EtcdGRPCErrorsSlowBurn",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="three"}'}, {value: 1, labels: '{cluster="six"}'}]}
+      - {eval_time: 4h32m, expr: 'count by (cluster) (ALERTS{alertname="EtcdGRPCErrorsSlowBurn",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="three"}'}, {value: 1, labels: '{cluster="six"}'}]}
+      # The failures of "six" have paged, and are over.
+      - {eval_time: 4h45m, expr: 'ALERTS{alertname="EtcdGRPCErrorsSlowBurn",cluster="six"}', exp_samples: []}
       - {eval_time: 8h15m, expr: 'count_over_time(ALERTS{alertname="EtcdGRPCErrorsSlowBurn",alertstate="firing",cluster!~"three|six"}[8h15m])', exp_samples: []}

@@ -56,11 +56,11 @@ tests:
       - {eval_time: 11h20m, expr: 'ALERTS{alertname="EtcdServerGRPCErrorsSlowBurn",alertstate="firing"}', exp_samples: []}
       - {eval_time: 11h25m, expr: 'count(ALERTS{alertname="EtcdServerGRPCErrorsSlowBurn",alertstate="firing"})', exp_samples: [{value: 1}]}
 
-  - name: the warning ends half an hour after the failures
+  - name: the warning ends half an hour after failures that were too few for a page
     interval: 1m
     input_series:
-      - {series: 'grpc_server_handled_total{cluster="c",instance="1",job="etcd",grpc_code="OK",grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+117.6x420 49392+120x120'}
-      - {series: 'grpc_server_handled_total{cluster="c",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+2.4x420 1008x120'}
+      - {series: 'grpc_server_handled_total{cluster="c",instance="1",job="etcd",grpc_code="OK",grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+118.5x420 49770+120x120'}
+      - {series: 'grpc_server_handled_total{cluster="c",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+1.5x420 630x120'}
     promql_expr_test:
       - {eval_time: 7h15m, expr: 'count(ALERTS{alertname="EtcdServerGRPCErrorsSlowBurn",alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 7h30m, expr: 'ALERTS{alertname="EtcdServerGRPCErrorsSlowBurn",alertstate="firing"}', exp_samples: []}

@@ -1,0 +1,43 @@
+# For how long a fault mutes its consequences.
+rule_files: [../etcd-monitor.rules.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: a fault that ends, one that never fires, and an alert of somebody else
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="pending",cluster="ends",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '1x2 stale'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="ends",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '_x3 1x2 stale'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="pending",cluster="waits",kind="wal_fsync_slow",member="m1",origin="exporter",severity="warning"}', values: '1x7 stale 1x7'}
+      - {series: 'ALERTS{alertname="NodeDown",alertstate="firing",cluster="foreign",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '1x5'}
+    promql_expr_test:
+      - {eval_time: 2m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="ends"}', exp_samples: []}
+      - eval_time: 11m
+        expr: ALERTS{alertname="EtcdFaultKnown",cluster="ends"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdFaultKnown",alertstate="firing",cluster="ends",fault_severity="warning",kind="member_down",member="m1",origin="exporter",severity="none",type="monitoring"}'}
+      - {eval_time: 13m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="ends"}', exp_samples: []}
+      - eval_time: 11m
+        expr: ALERTS{alertname="EtcdFaultKnown",cluster="waits"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdFaultKnown",alertstate="firing",cluster="waits",fault_severity="warning",kind="wal_fsync_slow",member="m1",origin="exporter",severity="none",type="monitoring"}'}
+      - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="waits"}', exp_samples: []}
+      - {eval_time: 5m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="foreign"}', exp_samples: []}
+
+  # In "slowly" the alerts on the size were sent before the alarm, in "suddenly" they never were.
+  - name: alerts that the alarm has muted outlast it, so that their resolution is sent
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="slowly"}', values: '1x40'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="slowly",member="m1"}', values: '99x29 10x10'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="slowly",member="m1"}', values: '100x40'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="slowly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
+      - {series: 'etcd_monitor_cluster_up{cluster="suddenly"}', values: '1x40'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="suddenly",member="m1"}', values: '10x14 99x14 10x10'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="suddenly",member="m1"}', values: '100x40'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="suddenly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
+    promql_expr_test:
+      - eval_time: 34m
+        expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing"})
+        exp_samples: [{value: 2, labels: '{cluster="slowly"}'}]
+      - {eval_time: 37m, expr: 'ALERTS{alertname="EtcdDatabaseNearQuota"}', exp_samples: []}
