@@ -128,7 +128,7 @@ manifests: ## generate deploy/kubernetes/*.yaml from the chart
 
 .PHONY: tools etcd-versions test-packages
 tools: etcd-versions # the programs that tests run
-	@for t in promtool prometheus amtool alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
+	@for t in promtool prometheus amtool alertmanager alertmanager027 prometheus-replay alertmanager-replay pushgateway versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
 	@tools/npm.sh display || echo "*** NO LIBRARY OF GRAFANA: what dashboards show cannot be tested ***" >&2
@@ -186,7 +186,7 @@ record-release: ## record what this version offers, and later ones must keep, in
 
 docs: golden ## regenerate docs/ from the code (the same tests write both)
 
-.PHONY: bench bench-compare loadtest drills soak faults fuzz coverage
+.PHONY: bench bench-compare loadtest drills soak faults faults-record fuzz coverage
 bench: ## run the micro benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
@@ -208,7 +208,13 @@ soak: tools ## the soak tests, and all random tests, with a new seed (hours; SOA
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts on real clusters with faults, write docs/fault-matrix.md (half an hour; FAULTS="a,b" for some)
-	ETCD_MONITOR_FAULTS="$(FAULTS)" $(GO) test -count 1 -v -timeout 2h ./tools/faults -run '^TestFaults$$' -update
+	ETCD_MONITOR_FAULTS="$(FAULTS)" $(GO) test -count 1 -v -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update
+	$(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
+
+SCRAPES ?= .build/scrapes
+faults-record: ## record the faults that the directory SCRAPES lacks, for the count of messages (needs an idle machine)
+	mkdir -p $(SCRAPES)
+	$(GO) test -count 1 -v -timeout 2h -parallel 12 ./tools/faults -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
 	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)

@@ -17,6 +17,7 @@ name=${1:-}
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 tags=
+unused='./replay/*' # sources that are no part of the tool
 case $name in
 golangci-lint) module=lint package=github.com/golangci/golangci-lint/v2/cmd/golangci-lint ;;
 actionlint) module=actionlint package=github.com/rhysd/actionlint/cmd/actionlint ;;
@@ -27,6 +28,8 @@ cyclonedx-gomod) module=packaging package=github.com/CycloneDX/cyclonedx-gomod/c
 # need only static, file and HTTP discovery, which remain.
 promtool | prometheus) module=prometheus package=github.com/prometheus/prometheus/cmd/$name tags=remove_all_sd ;;
 alertmanager | amtool) module=alertmanager package=github.com/prometheus/alertmanager/cmd/$name ;;
+# Their libraries on a simulated clock, for tools/faults.
+prometheus-replay | alertmanager-replay) module=${name%-replay} package=./replay unused= ;;
 # The oldest version that supports the bundled configuration.
 alertmanager027) module=alertmanager027 package=github.com/prometheus/alertmanager/cmd/alertmanager ;;
 pushgateway) module=pushgateway package=github.com/prometheus/pushgateway ;;
@@ -44,7 +47,7 @@ controller-gen) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/contr
 # The Prometheus operator's CustomResourceDefinitions, as one YAML file.
 operator-crds) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/controller-gen ;;
 *)
-  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds" >&2
+  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds" >&2
   exit 2
   ;;
 esac
@@ -57,7 +60,7 @@ fi
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/etcd-monitor/tools}
 
 cd "$tools/$module"
-key=$({ cat go.mod go.sum && find . -name '*.go' -exec cat {} + && go env GOVERSION GOOS GOARCH; } | git hash-object --stdin | cut -c1-12)
+key=$({ cat go.mod go.sum && find . -name '*.go' -not -path "$unused" -exec cat {} + && go env GOVERSION GOOS GOARCH; } | git hash-object --stdin | cut -c1-12)
 binary=$cache/$name-$key/$name
 if [[ -x $binary ]]; then
   echo "$binary"

@@ -16,6 +16,7 @@ func changes() []*scenario {
 	return []*scenario{
 		{
 			name: "learner forgotten", fault: "a learner is added and never promoted", cluster: three(),
+			repair: func(r *rig) { etcdtest.OK(r, r.Promote(r.ctx, 3)) }, lasts: 75 * time.Minute,
 			inject: func(r *rig) {
 				_, err := r.AddLearner(r.ctx)
 				etcdtest.OK(r, err)
@@ -25,6 +26,7 @@ func changes() []*scenario {
 		},
 		{
 			name: "voter unstarted", fault: "a voter is added and never started", cluster: three(),
+			repair: removeUnstarted,
 			inject: func(r *rig) {
 				_, err := r.AddUnstartedVoter(r.ctx)
 				etcdtest.OK(r, err)
@@ -34,6 +36,7 @@ func changes() []*scenario {
 		},
 		{
 			name: "member replaced", fault: "a dead member is removed and replaced with a new one", cluster: three(),
+			planned: true,
 			inject: func(r *rig) {
 				f := r.follower()
 				etcdtest.OK(r, r.Member(f).Kill())
@@ -49,6 +52,7 @@ func changes() []*scenario {
 		},
 		{
 			name: "scaled", fault: "the cluster grows from three to five members and shrinks back to three", cluster: three(),
+			planned: true,
 			inject: func(r *rig) {
 				for range 2 {
 					_, err := r.AddMember(r.ctx)
@@ -76,6 +80,7 @@ func changes() []*scenario {
 		},
 		{
 			name: "rolling restart", fault: "the members are restarted one at a time", cluster: three(), quick: true,
+			planned: true,
 			inject: func(r *rig) {
 				for _, m := range r.Members() {
 					etcdtest.OK(r, m.Stop(r.ctx))
@@ -88,7 +93,8 @@ func changes() []*scenario {
 		},
 		{
 			name: "rolling upgrade", fault: "the members are upgraded from 3.6 to 3.7, one at a time",
-			before: func(r *rig, o *etcdtest.Options) { o.Binary = etcdtest.Binary(r, "3.6") },
+			planned: true,
+			before:  func(r *rig, o *etcdtest.Options) { o.Binary = etcdtest.Binary(r, "3.6") },
 			inject: func(r *rig) {
 				for _, m := range r.Members() {
 					etcdtest.OK(r, m.Stop(r.ctx))
@@ -102,8 +108,9 @@ func changes() []*scenario {
 		},
 		{
 			name: "defragmentation", fault: "each member is defragmented under load", cluster: three(),
+			planned: true,
 			inject: func(r *rig) {
-				stop := r.Load(r, 4, 1024)
+				stop := r.underLoad(1024)
 				defer stop()
 				cl := r.Client(r.T)
 				for _, endpoint := range r.Endpoints() {

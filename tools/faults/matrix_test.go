@@ -102,6 +102,15 @@ func rowOf(s *scenario, res result) string {
 }
 
 const notRun = `
+## What people receive
+
+[messages.txt](../tools/faults/testdata/messages.txt) lists the messages on each channel for these faults, with a reason for every alert after the first. It comes from a replay with both rule files and the Alertmanager configuration as they are shipped.
+
+* **Recorded** are scrapes of a real exporter and its members, every 15 seconds: a minute before the fault, 90 seconds of it, and at least 90 after the repair. One cluster is **idle**, and a **busy** one gets ten reads and ten writes a second. **direct** is the busy one with members that are not scraped through the exporter; **vanishing** is the idle one, scraped directly, where a member that is down is no target.
+* **Extrapolated** is the last minute of each phase. Gauges keep their value, elections are not repeated, and other counters go on at the rate that both halves of that minute reached. That gives three hours before the fault (a day for the series of recording rules), 25 minutes of it (more if its alert needs that), and at least 15 after the repair, until no alert is left. Planned work keeps its recorded length.
+* **Evaluated** is every minute, all groups at the same moment, by Prometheus's rule manager. Alertmanager's dispatcher, inhibitor and pipeline then run on a simulated clock.
+* **Left out** is the latency in recordings from an overloaded machine, except during a fault that is about latency; the log of the test names them. A fault that is not in the file has no recording.
+
 ## Tested with promtool only
 
 Some alerts take too long even with shorter durations, or need conditions that these tests cannot create. They are covered by promtool tests in ` + "`rules/tests/`" + ` only: slow disks on systems other than Linux, versions that differ for a day, pending downgrades, burn rates of six hours and more, diverging hashes, growth to the quota over hours, file descriptors, memory and CPU, tens of thousands of watchers and leases, benchmarks and Pushgateway.

@@ -28,14 +28,14 @@ type prometheus struct {
 	dir string
 	url string
 
-	lost atomic.Bool // service discovery returns no targets
+	lost *atomic.Bool // service discovery returns no targets
 }
 
 // startPrometheus starts a Prometheus that scrapes the exporters, and the
 // members through the first exporter.
-func startPrometheus(t testing.TB, exporters []string) *prometheus {
+func startPrometheus(t testing.TB, exporters []string, lost *atomic.Bool) *prometheus {
 	t.Helper()
-	p := &prometheus{t: t, dir: t.TempDir()}
+	p := &prometheus{t: t, dir: t.TempDir(), lost: lost}
 	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
 		text, err := os.ReadFile(filepath.Join(root, "rules", name))
 		if err != nil {

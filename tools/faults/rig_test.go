@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,6 +54,10 @@ type rig struct {
 	prom      *prometheus
 	exporters []*exporter
 	seen      *watch
+
+	recording bool        // there is a recorder in place of Prometheus
+	lost      atomic.Bool // service discovery returns no targets
+	undo      func()      // left by a fault for its repair
 }
 
 // exporter is a running etcd-monitor.
@@ -67,14 +72,14 @@ func (e *exporter) kill() error {
 	return err
 }
 
-// startExporter runs etcd-monitor on a free port with the given flags.
-func startExporter(t testing.TB, flags ...string) *exporter {
+// startExporter runs etcd-monitor at the address, with the given flags.
+func startExporter(t testing.TB, address string, flags ...string) *exporter {
 	t.Helper()
 	suite.Starts(t, "etcd-monitor")
 	etcdtest.OK(t, buildExporter())
 
-	e := &exporter{address: freeport.For(t)}
-	args := append([]string{"--web.listen-address=" + e.address, "--metrics-interval=" + interval.String(), "--log.level=warn"}, flags...)
+	e := &exporter{address: address}
+	args := append([]string{"--web.listen-address=" + e.address, "--cluster.name=c1", "--log.level=warn"}, flags...)
 	e.cmd = exec.Command(exporterBinary, args...) //nolint:noctx // killed below
 	log, err := os.Create(filepath.Join(t.TempDir(), "exporter.log"))
 	if err != nil {
@@ -96,26 +101,45 @@ func startExporter(t testing.TB, flags ...string) *exporter {
 func newRig(t *testing.T, s *scenario) *rig {
 	t.Helper()
 	r := &rig{T: t, ctx: t.Context()}
+	r.start(s, "--metrics-interval="+interval.String(), "--config.file="+remedies(t))
+
+	var addresses []string
+	for _, e := range r.exporters {
+		addresses = append(addresses, e.address)
+	}
+	r.prom = startPrometheus(t, addresses, &r.lost)
+	r.seen = r.prom.watch()
+	return r
+}
+
+// start starts the cluster and its exporters, which get the common flags besides their own.
+func (r *rig) start(s *scenario, common ...string) {
+	r.Helper()
 	options := s.cluster
 	if s.before != nil {
 		s.before(r, &options)
 	}
-	r.Cluster = etcdtest.New(t, options)
-	_, err := r.WaitLeader(r.ctx)
-	etcdtest.OK(t, err)
-	watchers := s.exporters
-	if watchers == nil {
-		watchers = func(r *rig) [][]string { return [][]string{{"--endpoints=" + strings.Join(r.Endpoints(), ",")}} }
+	r.Cluster = etcdtest.New(r.T, options)
+	r.leader()
+
+	each := [][]string{{r.allEndpoints()}}
+	if s.exporters != nil {
+		each = s.exporters(r)
 	}
-	var addresses []string
-	for _, flags := range watchers(r) {
-		e := startExporter(t, append([]string{"--cluster.name=c1", "--config.file=" + remedies(t)}, flags...)...)
-		r.exporters = append(r.exporters, e)
-		addresses = append(addresses, e.address)
+	for _, flags := range each {
+		r.exporters = append(r.exporters, startExporter(r.T, freeport.For(r.T), slices.Concat(common, flags)...))
 	}
-	r.prom = startPrometheus(t, addresses)
-	r.seen = r.prom.watch()
-	return r
+}
+
+// allEndpoints returns the exporter's flag for all members.
+func (r *rig) allEndpoints() string { return "--endpoints=" + strings.Join(r.Endpoints(), ",") }
+
+// underLoad writes as fast as it can until stop is called. A recording has a load of its own, or is idle.
+func (r *rig) underLoad(size int) (stop func() int) {
+	if r.recording {
+		return func() int { return 0 }
+	}
+	return r.Load(r, 4, size)
 }
 
 // leader returns the index of the leader.
@@ -215,5 +239,5 @@ func (w *watch) active() []string {
 }
 
 // always lists alerts that may fire at any time and are never sent to anyone: the
-// watchdog, and the one that inhibits others until the exporter has been scraped.
-var always = []string{"EtcdMonitorWatchdog/none", "EtcdMonitorDown/none"}
+// watchdog, and those that only inhibit others.
+var always = []string{"EtcdMonitorWatchdog/none", "EtcdMonitorDown/none", "EtcdFaultKnown/none", "EtcdServerFaultKnown/none"}

@@ -26,6 +26,11 @@ type scenario struct {
 	exporters func(*rig) [][]string         // flags of each exporter; by default one that has all endpoints
 	inject    func(*rig)
 	heal      func(*rig) // repairs the fault; nil if the test does not
+	repair    func(*rig) // takes the place of heal in recordings; TestFaults does not wait for it
+
+	planned bool          // work that must page nobody
+	young   bool          // a replay gives the cluster no past
+	lasts   time.Duration // how long the fault goes on in a replay; 0 means usualFault
 
 	// must lists the alerts, with severity, that have to fire. may lists others
 	// that are also true, or follow from the fault. Any other alert is a false

@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -17,6 +19,7 @@ func storage() []*scenario {
 	return []*scenario{
 		{
 			name: "no space", fault: "the database is full (NOSPACE)", cluster: etcdtest.Options{Members: 3, QuotaBytes: 16 << 20}, quick: true,
+			repair:   freeSpace,
 			inject:   func(r *rig) { etcdtest.OK(r, r.RaiseNoSpace(r.ctx)) },
 			remedies: []string{"nospace"},
 			must:     []string{"EtcdAlarmActive/critical", "EtcdDatabaseNearQuota/critical", "EtcdServerDatabaseNearQuota/critical", "EtcdServerAlarmActive/critical"},
@@ -28,6 +31,7 @@ func storage() []*scenario {
 		},
 		{
 			name: "near quota", fault: "the database reaches 85 % of its quota", cluster: etcdtest.Options{Members: 3, QuotaBytes: quota},
+			repair: freeSpace,
 			inject: func(r *rig) {
 				cl := r.Client(r.T)
 				value := strings.Repeat("v", 64<<10)
@@ -46,6 +50,7 @@ func storage() []*scenario {
 		},
 		{
 			name: "fragmented", fault: "most of a database of 300 MB is compacted away", cluster: three(),
+			repair: defragment, lasts: 45 * time.Minute,
 			inject: func(r *rig) {
 				cl := r.Client(r.T)
 				value := strings.Repeat("v", 1<<20)
@@ -65,6 +70,7 @@ func storage() []*scenario {
 		},
 		{
 			name: "compaction stopped", fault: "15 000 writes after the last compaction", cluster: three(),
+			repair: compact, lasts: 165 * time.Minute,
 			inject: func(r *rig) {
 				cl := r.Client(r.T)
 				resp, err := cl.Put(r.ctx, "one", "1")
@@ -72,20 +78,19 @@ func storage() []*scenario {
 				_, err = cl.Compact(r.ctx, resp.Header.Revision)
 				etcdtest.OK(r, err)
 				r.wait(5 * interval) // so that the compaction is observed
-				// Two hours are four minutes here, so writes continue for that
-				// long.
-				for range 60 {
-					etcdtest.OK(r, r.Put(r.ctx, 250, 16))
-					r.wait(interval)
-				}
+				r.repeat(20*time.Millisecond, func(ctx context.Context, _ int) { _, _ = cl.Put(ctx, "one", "1") })
 			},
-			must: []string{"EtcdCompactionStalled/warning"},
+			patience: 9 * time.Minute, // two hours are four minutes here
+			must:     []string{"EtcdCompactionStalled/warning"},
 		},
 		{
 			name: "slow watcher", fault: "a client opens watches and does not read the events", cluster: three(),
+			repair: undo,
 			inject: func(r *rig) {
+				ctx, cancel := context.WithCancel(r.ctx)
+				r.undo = cancel
 				for w := range 4 {
-					stream, err := pb.NewWatchClient(r.Client(r.T, r.Member(0).Endpoint()).ActiveConnection()).Watch(r.ctx)
+					stream, err := pb.NewWatchClient(r.Client(r.T, r.Member(0).Endpoint()).ActiveConnection()).Watch(ctx)
 					etcdtest.OK(r, err)
 					etcdtest.OK(r, stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
 						CreateRequest: &pb.WatchCreateRequest{Key: []byte("etcdtest/"), RangeEnd: []byte("etcdtest0"), StartRevision: 1, WatchId: int64(w + 1)},

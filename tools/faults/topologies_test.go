@@ -58,13 +58,15 @@ func topologies() []*scenario {
 		},
 		{
 			name: "replaced in place", fault: "a member is replaced with a new one that has the same name and address", cluster: three(),
-			inject: func(r *rig) { etcdtest.OK(r, r.ReplaceMember(r.ctx, r.follower())) },
-			must:   []string{membershipChanged}, may: elected, heal: done,
+			planned: true,
+			inject:  func(r *rig) { etcdtest.OK(r, r.ReplaceMember(r.ctx, r.follower())) },
+			must:    []string{membershipChanged}, may: elected, heal: done,
 		},
 		{
 			name: "five restarted", fault: "five members under load are restarted one at a time", cluster: etcdtest.Options{Members: 5},
+			planned: true,
 			inject: func(r *rig) {
-				stop := r.Load(r, 4, 256)
+				stop := r.underLoad(256)
 				defer stop()
 				for _, m := range r.Members() {
 					etcdtest.OK(r, m.Stop(r.ctx))
@@ -77,6 +79,7 @@ func topologies() []*scenario {
 		},
 		{
 			name: "distant members", fault: "250 ms of latency between members, in each direction, with an election timeout of 5 s",
+			repair:  func(r *rig) { r.Heal() },
 			cluster: etcdtest.Options{Proxied: true, Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second},
 			inject:  func(r *rig) { etcdtest.OK(r, r.Delay(250*time.Millisecond)) },
 			// Requests are slow, but nothing else is wrong.

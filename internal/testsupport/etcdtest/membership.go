@@ -215,3 +215,6 @@ func (c *Cluster) through(ctx context.Context, f func(context.Context, *clientv3
 	}
 	return c.Member(i).call(ctx, 5*callTimeout, f)
 }
+
+// Removed reports whether RemoveMember has taken the member out of the member list.
+func (m *Member) Removed() bool { return m.removed.Load() }
