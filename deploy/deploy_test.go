@@ -130,18 +130,9 @@ const chart = "helm/etcd-monitor"
 // A chart cannot read files outside its directory, so it contains copies.
 func TestChartHoldsWhatIsShipped(t *testing.T) {
 	kept := map[string]bool{"presets.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true} // its own
-	for pattern, dir := range map[string]string{
-		"../rules/*.rules.yml": "", "../rules/alertmanager.yml": "", "../rules/templates/*.tmpl": "templates", "../dashboards/*.json": "dashboards",
-	} {
-		found, err := filepath.Glob(pattern)
-		if err != nil || len(found) == 0 {
-			t.Fatalf("%s: %v, %v", pattern, found, err)
-		}
-		for _, file := range found {
-			name := filepath.Join(dir, filepath.Base(file))
-			kept[name] = true
-			golden(t, filepath.Join(chart, "files", name), read(t, file))
-		}
+	for name, text := range forms(t) {
+		kept[name] = true
+		golden(t, filepath.Join(chart, "files", name), text)
 	}
 	err := filepath.WalkDir(filepath.Join(chart, "files"), func(path string, d os.DirEntry, err error) error {
 		if name, _ := filepath.Rel(filepath.Join(chart, "files"), path); err == nil && !d.IsDir() && !kept[name] {

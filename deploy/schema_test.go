@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -50,6 +51,7 @@ func TestSchemaKnowsTheConfiguration(t *testing.T) {
 	thresholds := in[object](t, config, "properties", "monitoring", "properties", "thresholds")
 	in[object](t, config, "properties", "etcd", "properties")["thresholds"] = thresholds
 	keys["clusters"] = object{"type": "array", "items": keys["etcd"]}
+	limitLabels(in[object](t, config, "properties", "prometheus", "properties"))
 
 	file := chart + "/values.schema.json"
 	var schema object
@@ -58,6 +60,14 @@ func TestSchemaKnowsTheConfiguration(t *testing.T) {
 	text, err := json.MarshalIndent(schema, "", "  ")
 	etcdtest.OK(t, err)
 	golden(t, file, append(text, '\n'))
+}
+
+// limitLabels lets Helm check the names of labels, because it writes them into queries before any
+// exporter has seen them.
+func limitLabels(section object) {
+	label := object{"type": "string", "pattern": "^_?[a-zA-Z][a-zA-Z0-9_]*$", "not": object{"enum": config.TakenLabels}}
+	section["cluster_label"] = label
+	section["keep_labels"] = object{"type": "array", "items": label, "uniqueItems": true}
 }
 
 // add adds a key to the schema of a section. The name of a list ends in [].

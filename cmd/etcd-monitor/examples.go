@@ -25,6 +25,7 @@ var examples = map[string]string{
 	"benchmark compare":  "etcd-monitor benchmark compare before.json after.json --allowed=0.1",
 
 	"render":                "etcd-monitor render rules",
+	"render all":            "etcd-monitor render all --config.file=monitor.yml --out=/etc/etcd-monitor-site",
 	"render rules":          "etcd-monitor render rules > etcd-monitor.rules.yml",
 	"render prometheusrule": "etcd-monitor render prometheusrule --namespace=monitoring --label=release=kube-prometheus | kubectl apply -f -",
 	"render dashboards":     "etcd-monitor render dashboards --out=dashboards",

@@ -63,7 +63,7 @@ var readDirectly = map[string]string{
 	"diagnose": "cluster format hash duration " + judged, "top": judged,
 	"explain": "format", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
-	"benchmark disk": "force",
+	"benchmark disk": "force", "render all": "out secrets-dir quota",
 }
 
 // arguments has what commands need to get as far as their warnings, and no further.
@@ -106,6 +106,9 @@ func used(t *testing.T, command string, flags ...string) any {
 		return usedByDisk(t, flags)
 	case word == "benchmark" && kind != "compare":
 		return usedByBenchmark(t, strings.TrimSuffix(kind, "run"), flags)
+	case command == "render all":
+		_, _, stderr := commandLine(t.Context(), command+" --out=site", flags...)
+		return []any{stderr, filesIn(t, "site")}
 	case word == "render":
 		_, stdout, stderr := commandLine(t.Context(), command+" "+arguments[command], flags...)
 		if stdout == "" {

@@ -24,7 +24,7 @@ func addRender(app *kingpin.Application) []verb {
 		}}
 	}
 	return []verb{
-		addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks), addRenderDashboards(cmd, runbooks),
+		addRenderAll(cmd, runbooks), addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks), addRenderDashboards(cmd, runbooks),
 		withoutLinks(addRenderAlertmanager(cmd)), withoutLinks(addRenderTemplates(cmd)), withoutLinks(addRenderRunbook(cmd)),
 	}
 }

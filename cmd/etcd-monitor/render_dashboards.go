@@ -20,8 +20,16 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 	cmd := render.Command("dashboards", "Print a Grafana dashboard, or write all dashboards to a directory.")
 	out := cmd.Flag("out", "Write all dashboards to this directory, as NAME.json. It is created if it does not exist.").NoEnvar().PlaceHolder("DIR").String()
 	name := cmd.Arg("NAME", "Name of the dashboard to print.").String()
+	s := addSiteSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 
-	return verb{name: cmd.FullCommand(), run: func(_ context.Context, stdout, _ io.Writer) error {
+	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+		s.Warn(stderr, cli.NoEffect{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it is for the dashboard native"})
+		c, err := s.use(ctx, stderr, "prometheus")
+		if err != nil {
+			return err
+		}
+		render := func(name string) ([]byte, error) { return dashboards.Render(name, *runbooks, c.Prometheus()) }
+
 		all, err := dashboards.All()
 		if err != nil {
 			return err
@@ -31,10 +39,10 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 		case *out != "" && *name != "":
 			return cli.UsageError(errors.New("use either NAME, to print one dashboard, or --out, to write all"))
 		case *out != "":
-			return writeDashboards(stdout, all, *out, *runbooks)
+			return writeDashboards(stdout, all, *out, render)
 		}
 
-		text, err := dashboards.JSON(*name, *runbooks)
+		text, err := render(*name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR for all", *name, names(all)))
 		}
@@ -54,12 +62,12 @@ func names(all []dashboards.Dashboard) string {
 }
 
 // writeDashboards writes all dashboards to a directory and prints the file names.
-func writeDashboards(stdout io.Writer, all []dashboards.Dashboard, dir, runbooks string) error {
+func writeDashboards(stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	for _, d := range all {
-		text, err := dashboards.JSON(d.Name, runbooks)
+		text, err := render(d.Name)
 		if err != nil {
 			return err
 		}

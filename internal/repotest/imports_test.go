@@ -36,6 +36,7 @@ var layers = []struct {
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
 	{"wiring", []string{"internal/wiring"}},
+	{"bundle", []string{"internal/bundle"}},
 	{"lost data", []string{"internal/recovery", "internal/undelete"}},
 	{"remedies and ctl", []string{"internal/remedy", "internal/ctl"}},
 	{"server", []string{"internal/httpserver"}},

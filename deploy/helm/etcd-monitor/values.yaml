@@ -27,7 +27,9 @@ tls:
 
 # Any other section of etcd-monitor's configuration file, such as
 #   monitoring: {thresholds: {max_latency_ms: 50}}
-# Running pods apply changes within two minutes, without a restart.
+# Running pods apply changes within two minutes, without a restart. The rules, routes and
+# dashboards of this chart follow the section prometheus, as in
+#   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
 config: {}
 
 # Additional flags for "etcd-monitor serve".

@@ -176,25 +176,6 @@ fsGroup: {{ $user }}
 {{- toYaml $metadata }}
 {{- end }}
 
-{{/* The groups of a rule file, for a PrometheusRule. */}}
-{{- define "etcd-monitor.groups" -}}
-{{- $text := .root.Files.Get .file }}
-{{- with .root.Values.prometheusOperator.runbooks }}
-{{- $text = replace "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/" (print (trimSuffix "/" .) "/") $text }}
-{{- end }}
-{{- with .root.Values.prometheusOperator.grafana }}
-{{- $text = replace "dashboard_url: /d/" (print "dashboard_url: " (trimSuffix "/" .) "/d/") $text }}
-{{- end }}
-{{- $rules := fromYaml $text }}
-{{- if .root.Values.alertmanager.receivers }}
-{{- /* An AlertmanagerConfig applies only to alerts with its own namespace as a label. */}}
-{{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
-{{- $_ := set . "labels" (merge (dict "namespace" $.root.Release.Namespace) .labels) }}
-{{- end }}{{ end }}{{ end }}
-{{- end }}
-{{- toYaml $rules.groups }}
-{{- end }}
-
 {{/* A matcher in the operator's format. */}}
 {{- define "etcd-monitor.matcher" -}}
 {{- $form := `^(\w+)\s*(=~|!=|!~|=)\s*"(.*)"$` }}

@@ -27,7 +27,7 @@
 {{- fail "\n\nThe Prometheus Operator was not found, so there would be no alerts. With helm template, set prometheusOperator.enabled=true.\nFor another Prometheus, set it to false, and load the output of: etcd-monitor render rules apiserver --quota=SIZE\n" }}
 {{- end }}
 
-{{- $asked := dict "endpoints" $v.endpoints "config" $v.config "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
+{{- $asked := dict "endpoints" $v.endpoints "config" (omit $v.config "prometheus") "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
 {{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
 {{- $asked = merge $asked (dict "prometheusOperator.nativeRules" $v.prometheusOperator.nativeRules "alertmanager.receivers.watchdog" ($v.alertmanager.receivers | default dict).watchdog) }}
 {{- range $name, $value := $asked }}

@@ -14,7 +14,11 @@ metadata:
 spec:
   route:
     receiver: nobody
-    groupBy: [alertname, cluster]
+    # Other alerts of this namespace are not ours to deliver.
+    matchers:
+      - {name: alertname, value: Etcd.+, matchType: "=~"}
+      - {name: origin, value: exporter|native|apiserver, matchType: "=~"}
+    groupBy: {{ include "etcd-monitor.identity" (list $ $shipped.route.group_by) }}
     groupWait: 30s
     groupInterval: 5m
     repeatInterval: 4h
@@ -53,7 +57,7 @@ spec:
         - {{ include "etcd-monitor.matcher" . }}
         {{- end }}
       {{- with .equal }}
-      equal: {{ toJson . }}
+      equal: {{ include "etcd-monitor.identity" (list $ .) }}
       {{- end }}
     {{- end }}
   receivers:
@@ -78,6 +82,6 @@ stringData:
     {{- . | replace "templates/*.tmpl" "/etc/alertmanager/config/*.tmpl" | nindent 4 }}
   {{- range $path, $_ := $.Files.Glob "files/templates/*.tmpl" }}
   {{ base $path }}: |
-    {{- $.Files.Get $path | nindent 4 }}
+    {{- include "etcd-monitor.fill" (dict "root" $ "file" $path) | nindent 4 }}
   {{- end }}
 {{- end }}

@@ -18,7 +18,7 @@ metadata:
 data:
   # The name must be unique: the sidecar writes all files to one directory.
   etcd-monitor-{{ $file }}: |
-    {{- $.Files.Get $path | trim | nindent 4 }}
+    {{- include "etcd-monitor.fill" (dict "root" $ "file" $path "json" true) | trim | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -9,6 +9,8 @@
 {{- if and (include "etcd-monitor.login" .) (not (merge $credentials (pick ($endpoint.tlsConfig | default dict) "cert" "certFile"))) }}
 {{- fail "\n\nconfig.api.auth.reading requires a login, also from Prometheus: set prometheusOperator.endpoint.authorization, basicAuth, oauth2, or a client certificate in tlsConfig.\n" }}
 {{- end }}
+{{- $site := include "etcd-monitor.site" . | fromYaml }}
+{{- $ours := prepend $site.ofClusters $site.cluster | join "|" }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 {{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}
@@ -29,8 +31,8 @@ spec:
       honorLabels: true
       # Where the operator is told to ignore honorLabels, this restores them.
       metricRelabelings:
-        - {action: labelmap, regex: exported_(cluster|member|endpoint|service)}
-        - {action: labeldrop, regex: exported_(cluster|member|endpoint|service)}
+        - {action: labelmap, regex: exported_({{ $ours }}|member|endpoint|service)}
+        - {action: labeldrop, regex: exported_({{ $ours }}|member|endpoint|service)}
         {{- with $endpoint.metricRelabelings }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -72,8 +72,11 @@ spec:
       {{- $annotations = merge $annotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp") }}
       {{- end }}
       {{- with (include "etcd-monitor.config" . | fromYaml).storage }}
-      {{- /* Unlike the rest of the configuration, this requires a restart. */}}
+      {{- /* Unlike the rest of the configuration, these two sections require a restart. */}}
       {{- $annotations = merge (dict "checksum/storage" (toYaml . | sha256sum)) $annotations }}
+      {{- end }}
+      {{- with omit (.Values.config.prometheus | default dict) "native_limits" }}
+      {{- $annotations = merge (dict "checksum/prometheus" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
       {{- with $annotations }}
       annotations:

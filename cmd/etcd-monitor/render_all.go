@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/bundle"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// renderAll writes everything that one site needs.
+type renderAll struct {
+	settings   *settings
+	rules      ruleFlags
+	out        string
+	secretsDir string
+}
+
+func addRenderAll(render *kingpin.CmdClause, runbooks *string) verb {
+	cmd := render.Command("all", "Write all that one site needs: scrape job, rules, Alertmanager's configuration, dashboards, "+
+		"and a filter for their series. Print what to add to an existing Prometheus and Alertmanager.")
+	r := &renderAll{settings: addSiteSettings(cmd, "prometheus", "api.external_url"), rules: addRuleFlags(cmd, runbooks)}
+	cmd.Flag("out", "Write to this directory, which is created if it does not exist. Required.").
+		PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
+	addSecretsDir(cmd, &r.secretsDir)
+	return verb{name: cmd.FullCommand(), run: r.run}
+}
+
+func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if r.out == "" {
+		return cli.UsageError(errors.New("--out is required: it names the directory to write to"))
+	}
+	b, err := r.bundle(ctx, stderr)
+	if err != nil {
+		return err
+	}
+
+	// Everything is rendered before anything is written, so that a mistake leaves the old files whole.
+	files, err := b.Files()
+	if err != nil {
+		return err
+	}
+	instructions, err := b.Instructions(r.checkCommand(b.Config))
+	if err != nil {
+		return err
+	}
+	if err := bundle.Write(b.Dir, files); err != nil {
+		return err
+	}
+
+	if b.Config.ExternalURL() == nil {
+		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
+			"set api.external_url or --web.external-url if it has another address\n", cli.WarningPrefix, b.Exporter)
+	}
+	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", cluster.Count(len(files), "file"), b.Dir, instructions)
+	return err
+}
+
+func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bundle, err error) {
+	if b.Dir, err = filepath.Abs(r.out); err != nil {
+		return b, err
+	}
+	secretsDir, err := secretsPath(r.secretsDir, b.Path(bundle.AlertmanagerDir))
+	if err != nil {
+		return b, err
+	}
+
+	if b.Config, err = r.settings.use(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
+		return b, err
+	}
+	if b.Rules, err = r.rules.options(b.Config); err != nil {
+		return b, err
+	}
+	if b.Exporter, err = exporterURL(b.Config); err != nil {
+		return b, err
+	}
+	b.Delivery, err = delivery(stderr, b.Config, b.Exporter, secretsDir)
+	return b, err
+}
+
+// checkCommand returns the command that compares a Prometheus with the settings of this run.
+func (r *renderAll) checkCommand(c *config.File) string {
+	alertmanager := "http://localhost:9093"
+	if known := c.Alertmanagers(); len(known) > 0 {
+		alertmanager = config.Masked(known[0])
+	}
+	words := []string{"etcd-monitor check prometheus http://localhost:9090", "--alertmanager.url=" + config.ShellQuote(alertmanager)}
+
+	if r.settings.file != "" {
+		words = append(words, "--config.file="+config.ShellQuote(r.settings.file))
+	}
+	for _, f := range r.settings.flags {
+		if f.Given && strings.HasPrefix(f.Key, "prometheus.") {
+			words = append(words, "--"+f.Name+"="+config.ShellQuote(f.Text))
+		}
+	}
+	return strings.Join(words, " ")
+}

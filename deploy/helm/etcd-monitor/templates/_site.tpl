@@ -1,0 +1,105 @@
+{{/*
+The labels of a site. The rules, templates and dashboards in files/ are forms: PromQL's parser has put
+a slot wherever sites differ. This fills them as internal/promql/site.go does, and a test compares the two.
+*/}}
+
+{{/* config.prometheus with its defaults, as YAML. The schema has checked the names of its labels. */}}
+{{- define "etcd-monitor.site" -}}
+{{- $section := .Values.config.prometheus | default dict }}
+{{- $site := dict "cluster" ($section.cluster_label | default "cluster") "keep" ($section.keep_labels | default list) "ofClusters" list }}
+{{- if has $site.cluster $site.keep }}
+{{- fail (printf "\n\nconfig.prometheus.keep_labels: %s names the etcd cluster. To keep your own label of that name, set cluster_label to another.\n" $site.cluster) }}
+{{- end }}
+
+{{- range $label := $site.keep }}
+{{- range $.Values.config.clusters | default (list ($.Values.config.etcd | default dict)) }}
+{{- if get (.labels | default dict) $label }}{{ $_ := set $site "ofClusters" (append $site.ofClusters $label | uniq) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- /* The clusters of the operator are not known yet, and may have any label. */}}
+{{- if .Values.operator.enabled }}{{ $_ := set $site "ofClusters" $site.keep }}{{ end }}
+
+{{- $selector := $section.etcd_selector | default "" | trim | trimPrefix "{" | trimSuffix "}" | trim | trimSuffix "," }}
+{{- if not (regexMatch `^( *\w+ *(=|!=|=~|!~) *("(\\.|[^"\\\n])*"|'(\\.|[^'\\\n])*') *(,|$))*$` $selector) }}
+{{- fail "\n\nconfig.prometheus.etcd_selector is not a list of matchers like job=\"etcd\".\n" }}
+{{- end }}
+{{- merge $site (dict "selector" $selector "limits" ($section.native_limits | default dict)) | toYaml }}
+{{- end }}
+
+{{/* A .file with its slots filled. With .json, they stand inside of JSON strings. */}}
+{{- define "etcd-monitor.fill" -}}
+{{- $site := include "etcd-monitor.site" .root | fromYaml }}
+{{- $selector := $site.selector | default "" }}
+{{- if .json }}{{ $selector = toJson $selector | trimPrefix `"` | trimSuffix `"` }}{{ end }}
+
+{{- $form := .root.Files.Get .file }}
+{{- range $slot := regexFindAll `«\w+:[^»]*»` $form -1 | uniq }}
+{{- $kind := regexFind `\w+` $slot }}
+{{- $text := trimPrefix (print "«" $kind ":") $slot | trimSuffix "»" }}
+{{- $value := "" }}
+{{- if eq $kind "cluster" }}{{ $value = $site.cluster }}
+{{- else if eq $kind "guess" }}{{ $value = $selector | default $text }}
+{{- else if eq $kind "selector" }}{{ with $selector }}{{ $value = replace "SELECTOR" . $text }}{{ end }}
+{{- else if eq $kind "limit" }}{{ $value = include "etcd-monitor.limit" (append (splitList "=" $text) ($site.limits | default dict)) }}
+{{- else }}
+{{- range $site.keep }}
+{{- if or (eq $kind "keep") (not (has . $site.ofClusters)) }}{{ $value = print $value (replace "LABEL" . $text) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $form = replace $slot $value $form }}
+{{- end }}
+{{- $form }}
+{{- end }}
+
+{{/* A limit of the native rules as a number. Takes its name, its default, and the limits that are set. */}}
+{{- define "etcd-monitor.limit" -}}
+{{- $name := index . 0 }}
+{{- $given := dig $name (index . 1) (index . 2) | toString }}
+{{- $number := trimSuffix "ms" $given | trimSuffix "s" }}
+{{- if le (float64 $number) 0.0 }}
+{{- fail (printf "\n\nconfig.prometheus.native_limits.%s: %s is not a positive number, or a duration in s or ms.\n" $name $given) }}
+{{- end }}
+{{- if hasSuffix "ms" $given }}{{ divf $number 1000 }}{{ else }}{{ $number }}{{ end }}
+{{- end }}
+
+{{/* Labels for groupBy or equal, with the site's in place of cluster. Takes the root and the list. */}}
+{{- define "etcd-monitor.identity" -}}
+{{- $site := include "etcd-monitor.site" (index . 0) | fromYaml }}
+{{- $labels := list }}
+{{- range index . 1 }}
+{{- $labels = concat $labels (ternary (prepend $site.keep $site.cluster) (list .) (eq . "cluster")) }}
+{{- end }}
+{{- toJson $labels }}
+{{- end }}
+
+{{/* The groups of the rules in a .file, for a PrometheusRule. */}}
+{{- define "etcd-monitor.groups" -}}
+{{- $values := .root.Values }}
+{{- $text := include "etcd-monitor.fill" . }}
+{{- with $values.prometheusOperator.runbooks }}
+{{- $text = replace "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/" (print (trimSuffix "/" .) "/") $text }}
+{{- end }}
+{{- with $values.prometheusOperator.grafana }}
+{{- $text = replace "dashboard_url: /d/" (print "dashboard_url: " (trimSuffix "/" .) "/d/") $text }}
+{{- end }}
+
+{{- /* An AlertmanagerConfig applies only to alerts with its own namespace as a label. */}}
+{{- $labels := dict }}
+{{- if $values.alertmanager.receivers }}
+{{- $labels = dict "namespace" .root.Release.Namespace }}
+{{- $site := include "etcd-monitor.site" .root | fromYaml }}
+{{- $fromOurPods := and (eq .file "files/etcd-monitor.rules.yml") (not (has "namespace" $site.ofClusters)) }}
+{{- if or (eq $site.cluster "namespace") (and (has "namespace" $site.keep) (not $fromOurPods)) }}
+{{- fail "\n\nalertmanager.receivers gives every alert the namespace of this release, which would overwrite the label namespace of config.prometheus.\nCopy yours to a label of another name, or use alertmanager.config.\n" }}
+{{- end }}
+{{- end }}
+
+{{- $rules := fromYaml $text }}
+{{- $page := dig "api" "external_url" "" $values.config | trimSuffix "/" }}
+{{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
+{{- $_ := merge .labels $labels }}
+{{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}
+{{- else }}{{ $_ := unset .annotations "status_url" }}{{ end }}
+{{- end }}{{ end }}{{ end }}
+{{- toYaml $rules.groups }}
+{{- end }}

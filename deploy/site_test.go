@@ -1,0 +1,175 @@
+package deploy_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// forms returns the files that the chart fills for a site, by their names below files/.
+func forms(t *testing.T) map[string][]byte {
+	t.Helper()
+	all := map[string][]byte{"alertmanager.yml": read(t, "../rules/alertmanager.yml")}
+	for _, name := range rules.Names {
+		form, err := rules.Form(name)
+		etcdtest.OK(t, err)
+		all[rules.FileName(name)] = form
+	}
+
+	templates, err := rules.Templates()
+	etcdtest.OK(t, err)
+	for name, text := range templates {
+		form, err := promql.TemplateForm(string(text))
+		etcdtest.OK(t, err)
+		all["templates/"+name] = []byte(form)
+	}
+
+	boards, err := dashboards.All()
+	etcdtest.OK(t, err)
+	for _, d := range boards {
+		form, err := dashboards.Form(d.Name)
+		etcdtest.OK(t, err)
+		all["dashboards/"+d.Name+".json"] = []byte(form)
+	}
+	return all
+}
+
+// Helm and the program fill the same forms, each with code of its own.
+func TestChartFollowsTheSite(t *testing.T) {
+	for name, section := range map[string]string{
+		"default": `{}`,
+		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
+			"native_limits": {"watchers": 2000000, "wal_fsync_p99_seconds_warning": "250ms", "request_p99_seconds": "2s"}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			text := `{"api": {"external_url": "https://etcd.example.com"}, "prometheus": ` + section +
+				`, "clusters": [{"name": "a", "endpoints": ["127.0.0.1:1"], "labels": {"team": "db"}}]}`
+			file := filepath.Join(t.TempDir(), "monitor.yml")
+			etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
+			c, _, err := config.Load(file, config.Overrides{})
+			etcdtest.OK(t, err)
+
+			flags := []string{"--set-json=config=" + text, "--set=preset=external,apiServer.quota=8GiB," +
+				"prometheusOperator.enabled=true,prometheusOperator.nativeRules=true"}
+			made := render(t, "a", chart, append(flags, "--set=alertmanager.config=any")...)
+			sameRules(t, made, c)
+			sameDashboards(t, made, c.Prometheus())
+			sameTemplates(t, made, c.Prometheus())
+			sameRoutes(t, render(t, "a", chart, append(flags, "--set=alertmanager.receivers.critical.slackConfigs[0].channel=a")...), c)
+		})
+	}
+}
+
+func sameRules(t *testing.T, made []object, c *config.File) {
+	t.Helper()
+	got := map[any]any{}
+	for _, o := range ofKind(made, "PrometheusRule") {
+		for _, group := range in[[]any](t, o, "spec", "groups") {
+			got[group.(object)["name"]] = group
+		}
+	}
+
+	for _, name := range rules.Names {
+		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String()}
+		if name == rules.APIServer {
+			options.Quotas = rules.Quotas{"": 8 << 30}
+		}
+		text, err := rules.Manifest{}.Render(name, options)
+		etcdtest.OK(t, err)
+		for _, want := range in[[]any](t, objects(t, text)["PrometheusRule"], "spec", "groups") {
+			if got := got[want.(object)["name"]]; !reflect.DeepEqual(got, want) {
+				t.Errorf("the chart has\n%v\nand the program\n%v", got, want)
+			}
+		}
+	}
+}
+
+func sameDashboards(t *testing.T, made []object, site promql.Site) {
+	t.Helper()
+	files := map[string]string{}
+	for _, o := range ofKind(made, "ConfigMap") {
+		for name, text := range in[object](t, o, "data") {
+			files[name] = text.(string)
+		}
+	}
+
+	all, err := dashboards.All()
+	etcdtest.OK(t, err)
+	for _, d := range all {
+		text, err := dashboards.Render(d.Name, "", site)
+		etcdtest.OK(t, err)
+		var got, want any
+		etcdtest.OK(t, json.Unmarshal([]byte(files["etcd-monitor-"+d.Name+".json"]), &got))
+		etcdtest.OK(t, json.Unmarshal(text, &want))
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("the dashboard %s differs from that of the program", d.Name)
+		}
+	}
+}
+
+func sameTemplates(t *testing.T, made []object, site promql.Site) {
+	t.Helper()
+	templates, err := rules.RenderTemplates(site)
+	etcdtest.OK(t, err)
+	for name, want := range templates {
+		if got := in[string](t, ofKind(made, "Secret")[0], "stringData", name); strings.TrimSpace(got) != strings.TrimSpace(string(want)) {
+			t.Errorf("the template %s differs from that of the program:\n%s", name, got)
+		}
+	}
+}
+
+func sameRoutes(t *testing.T, made []object, c *config.File) {
+	t.Helper()
+	d, err := rules.Alertmanager(c.Alerts(), rules.DeliveryOptions{Site: c.Prometheus()})
+	etcdtest.OK(t, err)
+	text, err := d.Additions("")
+	etcdtest.OK(t, err)
+	var want object
+	etcdtest.OK(t, yaml.Unmarshal(text, &want))
+	got := in[object](t, ofKind(made, "AlertmanagerConfig")[0], "spec")
+
+	route, ours := in[object](t, got, "route"), in[object](t, want, "route", "routes", 0)
+	if !reflect.DeepEqual(route["groupBy"], ours["group_by"]) {
+		t.Errorf("the chart groups by %v, and the program by %v", route["groupBy"], ours["group_by"])
+	}
+	for _, matcher := range in[[]any](t, ours, "matchers") {
+		if !strings.Contains(matchers(t, route, "matchers"), matcher.(string)) {
+			t.Errorf("without %s, the chart's route takes other people's alerts", matcher)
+		}
+	}
+	for i, rule := range in[[]any](t, want, "inhibit_rules") {
+		if equal := in[object](t, got, "inhibitRules", i)["equal"]; !reflect.DeepEqual(equal, rule.(object)["equal"]) {
+			t.Errorf("the chart compares %v in %v", equal, rule)
+		}
+	}
+}
+
+func TestChartRefusesLabelsThatCannotWork(t *testing.T) {
+	const delivered = "prometheusOperator.nativeRules=true,alertmanager.receivers.critical.slackConfigs[0].channel=a"
+	for value, want := range map[string]string{
+		"cluster_label=a-b":                    "cluster_label",
+		"keep_labels={job}":                    "keep_labels",
+		"keep_labels={cluster}":                "names the etcd cluster",
+		"keep_labels={namespace}":              "would overwrite",
+		"etcd_selector=etcd":                   "not a list of matchers",
+		"native_limits.request_p99_seconds=1m": "request_p99_seconds",
+	} {
+		_, err := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", delivered, "config.prometheus."+value)
+		if err == nil {
+			t.Errorf("%s is accepted", value)
+		} else if _, said, _ := strings.Cut(err.Error(), "exit status"); !strings.Contains(said, want) {
+			t.Errorf("%s: want %q: %s", value, want, said)
+		}
+	}
+}

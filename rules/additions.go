@@ -1,0 +1,104 @@
+package rules
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// ours matches the alerts of the bundled rules, and no others.
+var ours = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(Names, "|") + `"`}
+
+// prefix keeps our receivers and anchors apart from those of the file that they are added to.
+const prefix = "etcd-"
+
+const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
+# the same name in your file, and put the route before your own. None of it touches other alerts.`
+
+// Additions returns the configuration as entries for the lists of an existing one: a route that takes
+// only our alerts, and the receivers, inhibition rules and templates that it needs. templates is the
+// pattern by which that Alertmanager finds them.
+func (d *Delivery) Additions(templates string) ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	route := mapping("matchers", matchers(ours...))
+	route.Content = append(route.Content, get(top, "route").Content...)
+	descend(route, func(n *yaml.Node) {
+		n.HeadComment = "" // The comments speak of the top route of a whole file.
+		switch {
+		case n.Kind == yaml.AliasNode:
+			n.Value = prefix + n.Value
+		case n.Anchor != "":
+			n.Anchor = prefix + n.Anchor
+		case text(n, "receiver") != "":
+			set(n, "receiver", prefix+text(n, "receiver"))
+		}
+	})
+
+	for _, receiver := range items(get(top, "receivers")) {
+		set(receiver, "name", prefix+text(receiver, "name"))
+		inheritGlobal(get(top, "global"), "smtp_", get(receiver, "email_configs"))
+		inheritGlobal(get(top, "global"), "slack_", get(receiver, "slack_configs"))
+	}
+
+	additions := mapping("route", mapping("routes", sequence(route)), "receivers", get(top, "receivers"),
+		"inhibit_rules", get(top, "inhibit_rules"), "templates", list(templates))
+	additions.HeadComment = additionsPreface
+	return dump(additions)
+}
+
+// Mutes is Additions for people whose own routes and receivers are to deliver our alerts. Its route takes
+// only those alerts that exist to mute others.
+func (d *Delivery) Mutes() ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	route := mapping("matchers", matchers(append(slices.Clone(ours), `severity = "none"`)...), "receiver", prefix+"nobody")
+	additions := mapping("route", mapping("routes", sequence(route)), "receivers", sequence(mapping("name", prefix+"nobody")),
+		"inhibit_rules", get(top, "inhibit_rules"))
+	additions.HeadComment = additionsPreface
+	return dump(additions)
+}
+
+func (d *Delivery) read() (*yaml.Node, error) {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(d.Config, &doc); err != nil {
+		return nil, fmt.Errorf("read the configuration of Alertmanager: %w", err)
+	}
+	if len(doc.Content) == 0 || get(doc.Content[0], "route") == nil {
+		return nil, errors.New("the configuration of Alertmanager has no route")
+	}
+	return doc.Content[0], nil
+}
+
+// inheritGlobal copies our global settings of a channel to where it is configured, because the section
+// global of the other file is not ours. There, each has the same name without the channel's.
+func inheritGlobal(global *yaml.Node, channel string, configs *yaml.Node) {
+	for _, config := range items(configs) {
+		each(global, "", func(key, value *yaml.Node, _ string) {
+			if name, ok := strings.CutPrefix(key.Value, channel); ok {
+				set(config, name, value)
+			}
+		})
+	}
+}
+
+func matchers(all ...string) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, matcher := range all {
+		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.SingleQuotedStyle, Value: matcher})
+	}
+	return n
+}
+
+func sequence(elements ...*yaml.Node) *yaml.Node {
+	return &yaml.Node{Kind: yaml.SequenceNode, Content: elements}
+}

@@ -1,0 +1,141 @@
+package rules_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+func renderFor(t *testing.T, name string, site promql.Site) string {
+	t.Helper()
+	text, err := rules.Render(name, rules.Options{Site: site})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestEveryNativeLimitStandsInOneRule(t *testing.T) {
+	t.Parallel()
+	limits := map[string]float64{}
+	for i, limit := range config.NativeLimits() {
+		limits[limit.Name] = float64(77700 + i)
+	}
+
+	text := renderFor(t, rules.Native, promql.Site{Limits: limits})
+	for name, value := range limits {
+		if n := strings.Count(text, fmt.Sprint(value)); n != 1 {
+			t.Errorf("%s stands %d times in the rules", name, n)
+		}
+	}
+}
+
+// A site that kept a label by which the rules group or join would change what they mean.
+func TestLabelsOfRulesCannotBeKept(t *testing.T) {
+	t.Parallel()
+	lists := regexp.MustCompile(`\b(?:by|without|on|ignoring|group_left|group_right) \(([\w, ]+)\)|"(\w+)", "\$1"`)
+	for _, file := range ruleFiles {
+		for _, list := range lists.FindAllStringSubmatch(read(t, file), -1) {
+			for label := range strings.SplitSeq(list[1]+list[2], ", ") {
+				if label != promql.Cluster && !slices.Contains(config.TakenLabels, label) {
+					t.Errorf("%s uses the label %s: add it to config.TakenLabels", file, label)
+				}
+			}
+		}
+	}
+}
+
+func TestRulesForTwoSites(t *testing.T) {
+	suite.Long(t, "repeats some of TestRules with other labels")
+	t.Parallel()
+	inTwoSites(t, "*_quorum.yml")
+}
+
+func TestSoakRulesForTwoSites(t *testing.T) {
+	suite.Soak(t, "takes minutes")
+	inTwoSites(t, "*.yml")
+}
+
+// inTwoSites stores the input of each test for two sites, under another label for the cluster. The rules
+// for those labels must raise for one site exactly what the bundled rules raise for the original.
+func inTwoSites(t *testing.T, pattern string) {
+	t.Helper()
+	ours, theirs := bundled(t), map[string][]rule{}
+	for _, name := range rules.Names {
+		file := filepath.Join(t.TempDir(), rules.FileName(name))
+		writeFile(t, file, renderFor(t, name, promql.Site{ClusterLabel: "etcd", Keep: []string{"site"}}))
+		theirs[rules.FileName(name)] = rulesOf(t, file)
+	}
+
+	for _, file := range unitTests(t, pattern) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			tests := read(t, file)
+			want := firings(t, ours, tests, `count_over_time(ALERTS{cluster!~"|unknown"}[1y])`)
+			got := firings(t, theirs, twice(tests),
+				`label_replace(count_over_time(ALERTS{etcd!="",site="north"}[1y]), "cluster", "$1", "etcd", "(.*)")`)
+			for i := range want {
+				if got[i] != want[i] {
+					t.Errorf("test %d:\nfor a site, %s\nbut by default, %s", i+1, got[i], want[i])
+				}
+			}
+		})
+	}
+}
+
+// twice gives each series of a test file to two sites. The API server's own label, as in etcd-0, stays.
+func twice(tests string) string {
+	cluster, theirs := regexp.MustCompile(`\b(exported_)?cluster="[^"]*"`), regexp.MustCompile(`"etcd-\d"`)
+	var lines []string
+	for line := range strings.Lines(tests) {
+		if labelled.MatchString(line) {
+			line = cluster.ReplaceAllStringFunc(line, func(label string) string {
+				if theirs.MatchString(label) && strings.Contains(line, "apiserver_") {
+					return label
+				}
+				return strings.Replace(label, "cluster", "etcd", 1)
+			})
+			lines = append(lines, labelled.ReplaceAllString(line, `${1}site="north",`))
+			line = labelled.ReplaceAllString(line, `${1}site="south",`)
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "")
+}
+
+// firings returns, for each test, in how many evaluations each alert was pending or firing. promtool
+// prints a result only if it is unexpected, so the query always has one, and none is expected.
+func firings(t *testing.T, all map[string][]rule, tests, query string) []string {
+	t.Helper()
+	expectations := regexp.MustCompile(`(?m)^    (promql_expr_test|alert_rule_test):`)
+	files := withRules(t, all, "test.yml", tests)
+	for _, file := range files {
+		text, end := read(t, file), model.Duration(0)
+		for _, found := range regexp.MustCompile(`eval_time: (\w+)`).FindAllStringSubmatch(text, -1) {
+			at, err := model.ParseDuration(found[1])
+			if err != nil {
+				t.Fatal(err)
+			}
+			end = max(end, at)
+		}
+		writeFile(t, file, fmt.Sprintf("%s    promql_expr_test: [{eval_time: %s, expr: %q}]\n", expectations.Split(text, 2)[0], end,
+			"sum by (alertname, alertstate, severity, cluster, member, instance) ("+query+") or vector(1)"))
+	}
+
+	out, _ := runPromtool(t, append([]string{"test", "rules"}, files...)...)
+	results := regexp.MustCompile(`got: .*`).FindAllString(out, -1)
+	if len(results) != len(files) {
+		t.Fatalf("%d results of %d tests:\n%s", len(results), len(files), out)
+	}
+	return results
+}
