@@ -84,6 +84,10 @@ var natives = func() map[string][]native {
 		"etcd_debugging_mvcc_events_total":            {{name: cluster.DigestWatchEvents}},
 		"etcd_network_client_grpc_sent_bytes_total":   {{name: cluster.DigestClientSentBytes}},
 
+		"etcd_network_client_grpc_received_bytes_total": {{name: cluster.DigestClientReceivedBytes}},
+		"etcd_network_peer_sent_bytes_total":            {{name: cluster.DigestPeerSentBytes}},
+		"etcd_network_peer_received_bytes_total":        {{name: cluster.DigestPeerReceivedBytes}},
+
 		"etcd_server_client_requests_total": {{name: cluster.DigestClientRequests, from: []string{"client_api_version"}, clientSupplied: true}},
 
 		// A stream is active from its start until it is handled.

@@ -98,7 +98,17 @@ func requests() []*panel {
 			q("{{cluster}} {{member}} committed", m.rate(perMember, "etcd_monitor_member_proposals_committed")),
 			q("{{cluster}} {{member}} failed", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
 			unit("cps").runbooks("EtcdProposalsFailing").empty(noDigest),
+		traffic("Client traffic", "clients", "etcd_monitor_member_client_sent_bytes_total", "etcd_monitor_member_client_received_bytes_total").
+			empty(noDigest),
+		traffic("Peer traffic", "peers", "etcd_monitor_member_peer_sent_bytes_total", "etcd_monitor_member_peer_received_bytes_total").
+			empty("requires more than one member, and the digest"),
 	}
+}
+
+func traffic(title, others, sent, received string) *panel {
+	return graph(title, "Bytes per second sent to "+others+", and received from them (below zero). Requires the digest.",
+		q("{{cluster}} {{member}} sent", members.rate(perMember, sent)),
+		q("{{cluster}} {{member}} received", "-"+members.rate(perMember, received))).unit("binBps")
 }
 
 func objects() []*panel {
