@@ -675,11 +675,11 @@ groups:
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(
             etcd_server:request_duration_seconds:p99 > 1
-            and on (cluster, job, via, method) (
+            and on (cluster, job, via, method) 1 <= (
               etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
               or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m
               or on (cluster, job, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
-            ) >= 1
+            )
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}

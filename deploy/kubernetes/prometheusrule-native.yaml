@@ -13,8 +13,14 @@
 #   relabel_configs or static_configs, so that `up` has it too. Without one, the job
 #   name serves as the cluster. That is the only purpose of
 #     label_replace(label_join(X, "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-#   around the expressions: it copies the job to `cluster` where that is empty. An
-#   external label is not enough, because rules do not see it.
+#   in the alerts: it copies the job to `cluster` where that is empty. An external
+#   label is not enough, because rules do not see it.
+# * A recorded series has `cluster` only if its input has. Otherwise it would hide an
+#   external label of that name, and two sites would write the same series to a central
+#   store. It has `job` instead:
+#     label_replace(label_join(X, "was", "", "job"), "job", "", "cluster", ".+")
+#   removes the job if there is a cluster. The copy keeps two jobs that scrape the same
+#   target apart until they are aggregated.
 # * A member is identified by instance, plus pod and member where those labels
 #   exist. The label `via` separates what is scraped through etcd-monitor from what is
 #   scraped directly, so that a member scraped both ways is not counted twice. All
@@ -70,33 +76,62 @@ spec:
         # The members behind the targets, each listed once.
         - record: etcd_server:member
           expr: >-
-            group by (cluster, via, server_id) (label_replace(label_join(
+            group by (cluster, job, via, server_id) (label_replace(label_join(
               etcd_server:target
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"))
 
         # Whether each voting member sees a leader. Learners are left out: they may
         # still report a leader for seconds after all voters are gone. Programs that
         # only contain etcd's packages, such as Loki, never see one, and have no ID.
         - record: etcd_server:has_leader
           expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               etcd_server_has_leader and on (cluster, job, instance) etcd_server_id
               unless on (cluster, job, instance) etcd_server_is_learner == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"))
 
         # The members that claim to be the leader.
         - record: etcd_server:leader
           expr: >-
-            group by (cluster, via, server_id) (label_replace(label_join(
+            group by (cluster, job, via, server_id) (label_replace(label_join(
               etcd_server_id and on (cluster, job, instance) etcd_server_is_leader == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        # Members measure the round-trip time to every peer every 30 seconds, whether the peer
+        # is up or not, until it is removed from the cluster. In every version of etcd, this
+        # is as good as the member list. The quantile of a native histogram is a number if
+        # there are new samples, and NaN if not.
+        - record: etcd_server:peer
+          expr: >-
+            group by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
+              increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
+              or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
+            , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
+
+        # How many more voting members may fail, at least: one that is not scraped counts as a
+        # failed voter. That is good enough for the texts of alerts, but not for their
+        # conditions.
+        - record: etcd_server:failure_tolerance
+          expr: >-
+            count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
+              etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_server_is_learner == 1
+            , "was", "", "job"), "job", "", "cluster", ".+")))
+            - floor(1 + count by (cluster, job, via) (
+              (etcd_server:peer or etcd_server:member)
+              unless on (cluster, job, via, server_id) label_replace(label_join(
+                etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
+              , "was", "", "job"), "job", "", "cluster", ".+")
+            ) / 2)
 
         # An election takes seconds, `for` is a minute. One member without a leader,
         # or two of five, is not a lost quorum as long as another member has one. A lost
         # scrape must not restart `for`, nor may a dead member's last leader count.
         - alert: EtcdServerQuorumLost
           expr: >-
-            max by (cluster, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            max by (cluster, via) (label_replace(label_join(
+              max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
               time() - timestamp(etcd_server_has_leader) >= 60
               unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
@@ -109,6 +144,8 @@ spec:
             description: >-
               None of the voting members of {{ $labels.cluster }} that can be scraped sees a leader, so there is no
               quorum. Writes and linearizable reads fail.
+            resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -120,14 +157,20 @@ spec:
         # like that was renamed, or is one of two.
         - alert: EtcdServerClusterUnreachable
           expr: >-
-            group by (cluster, via) (last_over_time(etcd_server:member[1h]))
-            unless on (cluster, via) etcd_server:has_leader
+            group by (cluster, via) (label_replace(label_join(
+              last_over_time(etcd_server:member[1h])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via) label_replace(label_join(
+              etcd_server:has_leader
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             unless on (cluster, via) (
               label_replace(label_join(
                 label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
                 and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-              unless on (cluster, via) etcd_server:member
+              unless on (cluster, via) label_replace(label_join(
+                etcd_server:member
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
           for: 2m
           keep_firing_for: 3m
@@ -138,6 +181,8 @@ spec:
               Prometheus scraped voting members of {{ $labels.cluster }} within the last hour, or still has them as
               targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and
               the cluster is.
+            resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -145,8 +190,10 @@ spec:
         # leader, EtcdServerQuorumLost fires instead.
         - alert: EtcdServerMemberNoLeader
           expr: >-
-            (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
-            and on (cluster, via) max by (cluster, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 1
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
+              and on (cluster, job, via) max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 2m
           keep_firing_for: 3m
           labels: {severity: warning, origin: native, kind: network_partition, type: network_partition}
@@ -156,37 +203,42 @@ spec:
               Other members of {{ $labels.cluster }} have a leader, but
               {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients
               connected to it cannot write.
+              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"}" $labels.cluster | query -}}
+              The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # A reboot takes about three minutes.
+        # A reboot takes about three minutes. A member that is back at a new address is not
+        # down, even if discovery still lists the old one.
         - alert: EtcdServerMemberDown
           expr: >-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
+              unless on (cluster, job, via, server_id) etcd_server_id
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 3m
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
             description: >-
-              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}. If
-              the member is down, the cluster tolerates one failure less, and perhaps none.
+              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}.
+              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
+              The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Members measure the round-trip time to every peer every 30 seconds, whether
-        # the peer is up or not, until it is removed from the cluster. In every
-        # version of etcd, this is as good as the member list. A peer without a target
-        # was dropped by discovery, or was added and never started. The quantile of a
-        # native histogram is a number if there are new samples, and NaN if not.
+        # A peer without a target was dropped by discovery, or was added and never started.
         - alert: EtcdServerMemberMissing
           expr: >-
-            group by (cluster, via, server_id) (label_replace(label_replace(label_join(
-              increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
-              or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "To", "(.*)"))
-            unless on (cluster, via, server_id) etcd_server:member
+            group by (cluster, via, server_id) (label_replace(label_join(
+              etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
           annotations:
@@ -194,6 +246,11 @@ spec:
             description: >-
               Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a target of
               Prometheus. It was never started, or it runs unmonitored and could fail without an alert.
+              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
+              The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
+            command: etcdctl member list -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -203,18 +260,20 @@ spec:
         # other as a peer.
         - alert: EtcdServerMultipleLeaders
           expr: >-
-            count by (cluster, via) (etcd_server:leader)
-            and on (cluster, via) (
-              count by (cluster, via, instance) (
-                group by (cluster, via, instance, server_id) (label_replace(label_join(
-                  label_replace(
-                    etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
-                  , "server_id", "$1", "To", "(.*)")
-                  or etcd_server_id
-                , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-                and on (cluster, via, server_id) etcd_server:leader
-              ) > 1
-            )
+            max by (cluster, via) (label_replace(label_join(
+              count by (cluster, job, via) (etcd_server:leader)
+              and on (cluster, job, via) (
+                count by (cluster, job, via, instance) (
+                  group by (cluster, job, via, instance, server_id) (label_replace(label_join(
+                    label_replace(
+                      etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+                    , "server_id", "$1", "To", "(.*)")
+                    or etcd_server_id
+                  , "was", "", "job"), "job", "", "cluster", ".+"))
+                  and on (cluster, job, via, server_id) etcd_server:leader
+                ) > 1
+              )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
               time() - timestamp(etcd_server_is_leader) >= 60
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
@@ -227,6 +286,8 @@ spec:
             description: >-
               {{ $value | humanize }} members of {{ $labels.cluster }} have been leaders at the same time for more than a
               minute. If both accept writes, their data diverge.
+            resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -236,10 +297,12 @@ spec:
         # lost: a leader that was replaced is none.
         - alert: EtcdServerMultipleLeaders
           expr: >-
-            count by (cluster, via) (
-              etcd_server:leader
-              or last_over_time(etcd_server:leader[1m]) unless on (cluster, via) etcd_server:leader
-            ) > 1
+            max by (cluster, via) (label_replace(label_join(
+              count by (cluster, job, via) (
+                etcd_server:leader
+                or last_over_time(etcd_server:leader[1m]) unless on (cluster, job, via) etcd_server:leader
+              ) > 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
           annotations:
@@ -248,19 +311,40 @@ spec:
               {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
               different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other
               has lost its leader.
+            resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Restarting the leader, or moving leadership away before a restart, is one
-        # change. A rolling restart of three members causes three, and each further
-        # member one more. The extra 0.5 is there because increase() extrapolates and
-        # does not return whole numbers.
+        # increase() extrapolates, by much if a series is short, so this takes the larger of
+        # two counts that are never too high. The first is exact unless the member has
+        # restarted. The second leaves out each reset, and the first leader that the member
+        # sees after it.
+        - record: etcd_server:leader_changes:count1h
+          expr: >-
+            max by (cluster, job, via) (label_replace(label_join(
+              last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+              or label_replace(
+                changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+              , "across", "restarts", "", "")
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        # Restarting the leader, or moving leadership away before a restart, is one change.
+        # The limit is for a rolling restart of three members; each further member of that
+        # hour adds one, even if its target is gone now.
         - alert: EtcdServerLeaderFlapping
           expr: >-
             max by (cluster, via) (label_replace(label_join(
-              increase(etcd_server_leader_changes_seen_total[1h])
+              etcd_server:leader_changes:count1h
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            > on (cluster, via) clamp_min(count by (cluster, via) (etcd_server:member), 3) + 0.5
+            and on (cluster, via)
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:leader_changes:count1h
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            - clamp_min(count by (cluster, via) (group by (cluster, via, server_id) (label_replace(label_join(
+              last_over_time(etcd_server:member[1h])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) - 3, 0)
+            > 3
           keep_firing_for: 15m
           labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
           annotations:
@@ -268,6 +352,8 @@ spec:
             description: >-
               A member of {{ $labels.cluster }} saw {{ $value | humanize }} leader changes within an hour. Each change
               stops writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+            resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+            command: journalctl -u etcd --since=-1h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -285,6 +371,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
               than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -301,6 +389,8 @@ spec:
             description: >-
               Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
               more than 24 hours. An upgrade was probably left unfinished.
+            resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -319,6 +409,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
               {{ $value | humanize }} times within an hour. It may run out of memory, or fail its liveness probe.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+            command: journalctl -u etcd --since=-2h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -344,6 +436,8 @@ spec:
               The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} is {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
               sync.
+            resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -364,34 +458,42 @@ spec:
               The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
               replaced. Expect leader elections and failed writes.
+            resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Counts the minutes in which the longest sync was in a bucket above 1.024 s, because
-        # one stall may hold up several syncs. Unlike increase(), the difference counts each
-        # sync once, at any scrape interval. Minutes with a restart are left out, and those
-        # in which a defragmentation or a snapshot had started and not ended before. Three
-        # buckets are enough for that, and the others would be most of what the query loads.
+        # The latest of the last five minutes in which the longest sync was in a bucket above
+        # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape
+        # interval. Minutes with a restart are left out, and those in which a defragmentation
+        # or a snapshot had started and not ended before. Three buckets are enough for that,
+        # and the others would be most of what the query loads.
+        - record: etcd_server:stall_timestamp_seconds
+          expr: >-
+            max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
+              (
+                histogram_quantile(1,
+                  last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m])
+                  - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m] offset 1m)
+                ) > 1.5
+                or histogram_quantile(1,
+                  last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
+                  - last_over_time(etcd_disk_wal_fsync_duration_seconds[5m] offset 1m)
+                ) > 1.5
+              )
+              unless on (cluster, job, instance)
+                last_over_time(process_cpu_seconds_total[5m]) < last_over_time(process_cpu_seconds_total[5m] offset 1m)
+              unless on (cluster, job, instance)
+                sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
+                > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
+            ))[5m:1m])
+
+        # Counts minutes, because one stall may hold up several syncs. Each is recorded for
+        # five minutes, which makes the range an hour.
         - alert: EtcdServerMemberStalling
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              count_over_time((
-                (
-                  histogram_quantile(1,
-                    last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m])
-                    - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m] offset 1m)
-                  ) > 1.5
-                  or histogram_quantile(1,
-                    last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
-                    - last_over_time(etcd_disk_wal_fsync_duration_seconds[5m] offset 1m)
-                  ) > 1.5
-                )
-                unless on (cluster, job, instance)
-                  last_over_time(process_cpu_seconds_total[5m]) < last_over_time(process_cpu_seconds_total[5m] offset 1m)
-                unless on (cluster, job, instance)
-                  sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
-                  > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
-              )[1h:1m]) >= 3
+              changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
           annotations:
@@ -400,6 +502,8 @@ spec:
               The disk of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} stood still for more
               than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
               election.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+            command: journalctl -u etcd --since=-1h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -420,6 +524,8 @@ spec:
             description: >-
               The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+            command: journalctl -u etcd --since=-30min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -445,6 +551,8 @@ spec:
               The 99th percentile round-trip time from {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} to the member with the ID {{ $labels.peer }} is {{ $value | humanizeDuration }}. The
               heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -463,6 +571,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | humanize }}
               heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+            resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
+            command: journalctl -u etcd --since=-30min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -479,13 +589,17 @@ spec:
             description: >-
               On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }},
               {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # Each election causes a burst, and those of a rolling restart would add up to `for`.
         - alert: EtcdServerSlowReadIndex
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_slow_read_indexes_total[5m]) > 5
+              unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 6m
           labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -494,8 +608,25 @@ spec:
             description: >-
               Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} waited
               too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
+            resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+            command: journalctl -u etcd --since=-30min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    - name: etcd-native-requests
+      rules:
+        # Unary requests of clients. Streams are left out, because a watch that its client
+        # closes counts as an error. etcd exports every code for every method, some 700 series
+        # that are nearly all 0, so only this rule reads them, and it keeps the failures that
+        # occur.
+        - record: etcd_server:grpc_responses:rate5m
+          expr: >-
+            sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
+              max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
+                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
+                or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+              )
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
 
         # Request latency per method. etcd has these metrics only with
         # --metrics=extensive. Since 3.7 it always has a metric of its own, which
@@ -503,62 +634,60 @@ spec:
         # may take long.
         - record: etcd_server:request_duration_seconds_bucket:rate5m
           expr: >-
-            sum by (cluster, via, method, le) (label_replace(label_replace(label_join(
+            sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, grpc_service, grpc_method, le) (
                 rate(grpc_server_handling_seconds_bucket{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
               )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "grpc_method", "(.*)"))
-            or on (cluster, via)
-            sum by (cluster, via, method, le) (label_replace(label_replace(label_join(
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
+            or on (cluster, job, via)
+            sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, type, success, le) (
                 rate(etcd_server_request_duration_seconds_bucket{type!~"Compact.*"}[5m])
               )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "type", "(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)"))
 
         # The same choice of metrics for native histograms. max() ignores those, so avg()
         # merges what two replicas of Prometheus have stored.
         - record: etcd_server:request_duration_seconds:p99
           expr: >-
             histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m)
-            or on (cluster, via)
-            histogram_quantile(0.99, sum by (cluster, via, method) (label_replace(label_replace(label_join(
+            or on (cluster, job, via)
+            histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
               avg by (cluster, job, via, instance, grpc_service, grpc_method) (
                 rate(grpc_server_handling_seconds{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
               )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "grpc_method", "(.*)")))
-            or on (cluster, via)
-            histogram_quantile(0.99, sum by (cluster, via, method) (label_replace(label_replace(label_join(
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)")))
+            or on (cluster, job, via)
+            histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
               avg by (cluster, job, via, instance, type, success) (
                 rate(etcd_server_request_duration_seconds{type!~"Compact.*"}[5m])
               )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "type", "(.*)")))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)")))
 
         # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
         # cannot fire.
         - record: etcd_server:request_duration_measured
           expr: >-
-            group by (cluster, via) (etcd_server:request_duration_seconds:p99)
-            or on (cluster, via) 0 * group by (cluster, via) (etcd_server:member)
+            group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
+            or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
 
         # Requests per second by method, which native histograms do not tell.
         - record: etcd_server:grpc_method_requests:rate5m
           expr: >-
-            sum by (cluster, via, method) (label_replace(label_replace(label_join(
-              max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary"}[5m])
-              )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "method", "$1", "grpc_method", "(.*)"))
+            sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
 
         # Less than one request per second is too little for a percentile. What etcd 3.7
         # calls ReadonlyTxn is a Txn to gRPC.
         - alert: EtcdServerGRPCRequestsSlow
           expr: >-
-            etcd_server:request_duration_seconds:p99 > 1
-            and on (cluster, via, method) (
-              etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
-              or on (cluster, via, method) etcd_server:grpc_method_requests:rate5m
-              or on (cluster, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
-            ) >= 1
+            max by (cluster, via, method) (label_replace(label_join(
+              etcd_server:request_duration_seconds:p99 > 1
+              and on (cluster, job, via, method) 1 <= (
+                etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
+                or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m
+                or on (cluster, job, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
+              )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}
           annotations:
@@ -566,42 +695,40 @@ spec:
             description: >-
               The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}.
+            resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-    - name: etcd-native-requests
-      rules:
-        # Unary requests of clients. Streams are left out, because a watch that its
-        # client closes counts as an error.
         - record: etcd_server:grpc_requests:rate5m
           expr: >-
-            sum by (cluster, via) (label_replace(label_join(
-              max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary"}[5m])
-              )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
         # Requests that failed because of etcd. Errors that clients cause themselves,
         # such as FailedPrecondition and Canceled, do not count.
         - record: etcd_server:grpc_errors:rate5m
           expr: >-
-            sum by (cluster, via) (label_replace(label_join(
-              max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m])
-              )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            sum by (cluster, job, via) (
+              etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+            )
+            or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
         # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
         # hour uses up 2 % of the error budget. The short window ends the alert soon
         # after the problem does. Below one request per second the ratio is noise. The
-        # last condition skips clusters without enough history.
+        # offset skips clusters without enough history.
+        # The failures of an outage stay in the short window for longer than its own alert
+        # lasts.
         - alert: EtcdServerGRPCErrorBudgetBurn
           expr: >-
-            etcd_server:grpc_errors:rate5m / on (cluster, via) etcd_server:grpc_requests:rate5m > 0.0144
-            and on (cluster, via)
-            sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
-            and on (cluster, via) etcd_server:grpc_requests:rate5m > 1
-            and on (cluster, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
+              and on (cluster, job, via)
+              sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+              and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
+              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
           for: 2m
           labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
           annotations:
@@ -609,24 +736,37 @@ spec:
             description: >-
               {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} are failing, and have been for
               long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour.
+            resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # 5 % of the error budget in six hours, or 10 % in a day.
+        # An outage that had its own alert stays in the long windows after its repair. It
+        # counts only if the failures go on.
         - alert: EtcdServerGRPCErrorsSlowBurn
           expr: >-
-            (
-              sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
-              and on (cluster, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
-              and on (cluster, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
-              or on (cluster, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
-              and on (cluster, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
-              and on (cluster, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+            max by (cluster, via) (label_replace(label_join(
+              (
+                sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
+                and on (cluster, job, via)
+                sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
+                and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
+                or on (cluster, job, via)
+                sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
+                and on (cluster, job, via)
+                sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
+                and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+              )
+              and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            unless on (cluster, via) (
+              label_replace(label_join(
+                etcd_server:grpc_errors:rate5m <= 0.003 * etcd_server:grpc_requests:rate5m
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              and on (cluster) last_over_time(ALERTS{origin=~"native|exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
             )
-            and on (cluster, via) etcd_server:grpc_requests:rate5m > 1
           for: 15m
           labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
           annotations:
@@ -634,6 +774,8 @@ spec:
             description: >-
               Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. At this
               rate, the month's error budget (0.1 % of requests) is used up within days.
+            resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -657,16 +799,20 @@ spec:
               At least {{ $value | humanize }} writes have been pending on
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} for minutes: the leader cannot
               commit them as fast as they arrive.
+            resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # Without a leader all proposals fail, and EtcdServerQuorumLost or
         # EtcdServerMemberNoLeader fires.
+        # Each election causes a burst, and those of a rolling restart would add up to `for`.
         - alert: EtcdServerProposalsFailing
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_proposals_failed_total[5m]) > 5
               and on (cluster, job, instance) last_over_time(etcd_server_has_leader[3m]) == 1
+              unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 5m
           labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
@@ -675,6 +821,8 @@ spec:
             description: >-
               {{ $value | humanize }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} failed within five minutes, although the member has a leader.
+            resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -694,6 +842,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has a backlog of
               {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -712,6 +862,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has repeatedly failed to send
               a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
+            command: journalctl -u etcd | grep -E 'snapshot' | tail -20
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -731,6 +883,8 @@ spec:
             description: >-
               The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
               {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
+            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -746,6 +900,8 @@ spec:
             description: >-
               The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
               {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now.
+            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -753,6 +909,7 @@ spec:
         # where the file grows in steps. It needs three hours of history, or the first
         # burst after a start would look like a trend. The last two hours must show
         # the same trend, or a load that has ended would count for six.
+        # If the file is smaller than the data was, the trend is that from before a repair.
         - alert: EtcdServerDatabaseFillingUp
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -761,6 +918,7 @@ spec:
               and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 24 * 3600) > last_over_time(etcd_server_quota_backend_bytes[5m])
               and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_server_quota_backend_bytes[5m]) > 0.3
               and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[3m] offset 3h)
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 30m
           labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
@@ -769,6 +927,8 @@ spec:
             description: >-
               At the growth rate of the last six hours, the data of {{ or $labels.member $labels.pod $labels.instance }}
               of {{ $labels.cluster }} will reach {{ $value | humanize1024 }}B within a day, more than the quota.
+            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            command: etcd-monitor ctl census --live=30s
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -787,6 +947,8 @@ spec:
             description: >-
               Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} would free
               {{ $value | humanize1024 }}B.
+            resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -816,22 +978,45 @@ spec:
         - record: etcd_server:alarms
           expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
 
+        # Within one process, the count falls only when the alarm is disarmed, and raising it
+        # again makes up for that. This records what is left, for as long as the count stays
+        # there.
+        - record: etcd_server:alarm_disarmed
+          expr: >-
+            (
+              max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
+              or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms) == last_over_time(etcd_server:alarm_disarmed[15m])
+            )
+            unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
+
         # Under either alarm etcd rejects every put. A put that has succeeded since
         # the alarm was last raised proves that it was disarmed.
+        # That covers a fall which a rise between the same two scrapes has hidden. So does an
+        # exporter, if there is one, because it reads the alarms themselves.
         - alert: EtcdServerAlarmActive
           expr: >-
             group by (cluster, via, server_id, alarm) (label_replace(label_replace(label_join(
               etcd_debugging_server_alarms > 0
               unless on (cluster, job, instance)
               max by (cluster, job, instance) (etcd_mvcc_put_total) > etcd_server:puts_at_alarm
+              unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)"))
+            unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
-            summary: 'Alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}.'
+            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
-              Member {{ $labels.server_id }} of {{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}. The whole
-              cluster rejects writes until the cause is fixed and the alarm is disarmed.
+              Member {{ $labels.server_id }} of {{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}.
+              {{- if eq $labels.alarm "NOSPACE" }} The database is full
+              {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }}:
+              its size is {{ .Value | humanize1024 }}B
+              {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }},
+              and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+              {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+              The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -848,6 +1033,8 @@ spec:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
             description: >-
               {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
+            resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -856,23 +1043,29 @@ spec:
         # lags nor loads a snapshot. If it has just started, the cluster may have been restored.
         - record: etcd_server:keys_fell
           expr: >-
-            max by (cluster, via) (label_replace(label_join(
+            max by (cluster, job, via) (label_replace(label_join(
               min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total >= 100
-              and etcd_debugging_mvcc_keys_total <= 0.9 * min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
+              and (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total)
+              / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) >= 0.1
               and on (cluster, job, instance) etcd_server_is_leader == 1
               and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
               and on (cluster, job, instance) etcd_server_id
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"))
 
         # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
         - alert: EtcdServerKeysFell
-          expr: max by (cluster, via) (max_over_time(etcd_server:keys_fell[55m]))
+          expr: >-
+            max by (cluster, via) (label_replace(label_join(
+              max_over_time(etcd_server:keys_fell[55m])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
             description: >-
               {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
               save a snapshot now: deleted keys stay in the history only until the next compaction.
+            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+            command: etcd-monitor ctl snapshot save now.db
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -890,6 +1083,8 @@ spec:
             description: >-
               {{ $labels.cluster }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and
               neither reuse nor revoke them.
+            resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+            command: etcdctl lease list | head -1
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -924,6 +1119,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
               {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -943,6 +1140,8 @@ spec:
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} uses
               {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster
               may lose its leader.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -960,14 +1159,21 @@ spec:
             description: >-
               At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
+            resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # After a rolling restart, the same watchers are on fewer members, so their total must
+        # have grown too.
         - alert: EtcdServerWatcherExplosion
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
               and last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 2 * last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)
+              unless on (cluster, job, via)
+              sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m])))
+              < 1.1 * sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)))
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 15m
           labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
@@ -976,6 +1182,8 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanize }}
               watchers, more than twice as many as a day ago.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -988,39 +1196,42 @@ spec:
         # restore, but not its address. A new cluster ID comes with new member IDs.
         - record: etcd_server:revision
           expr: >-
-            max by (cluster, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
               and on (cluster, job, instance) etcd_server_has_leader == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "instance", "", "pod", ".+"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
         - record: etcd_server:applied
           expr: >-
-            max by (cluster, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
               and on (cluster, job, instance) etcd_server_has_leader == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "instance", "", "pod", ".+"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
 
         # The highest position among the peers of each member. One job may have several clusters.
         - record: etcd_server:peer_revision
           expr: >-
-            max by (cluster, via, server_id) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
               (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "Remote", "(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
         - record: etcd_server:peer_applied
           expr: >-
-            max by (cluster, via, server_id) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
               (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "server_id", "$1", "Remote", "(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
 
         # A follower may be behind its old revision after a restart, but a leader has all entries.
         - record: etcd_server:revision_fell
           expr: >-
-            group by (cluster, via) (
+            group by (cluster, job, via) (
               etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
-              and on (cluster, via, server_id) etcd_server:leader
+              and on (cluster, job, via, server_id) etcd_server:leader
             )
 
         - alert: EtcdServerRevisionWentBack
-          expr: max by (cluster, via) (last_over_time(etcd_server:revision_fell[1h]))
+          expr: >-
+            max by (cluster, via) (label_replace(label_join(
+              last_over_time(etcd_server:revision_fell[1h])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
           annotations:
             summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
@@ -1028,6 +1239,8 @@ spec:
               Within the last hour, the leader of {{ $labels.cluster }} had a lower revision than before: the cluster was
               restored from a backup, or has lost its data. Clients that were watching miss changes until they are
               restarted.
+            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1036,13 +1249,13 @@ spec:
         # offset, during which a restored cluster is compared with its past.
         - alert: EtcdServerMemberDataDiffers
           expr: >-
-            group by (cluster, via, instance, pod, member) (
-              last_over_time(etcd_server:revision[3m]) < on (cluster, via, server_id) group_left ()
+            group by (cluster, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_server:revision[3m]) < on (cluster, job, via, server_id) group_left ()
               last_over_time(etcd_server:peer_revision[3m] offset 3m)
               and
-              last_over_time(etcd_server:applied[3m]) >= on (cluster, via, server_id) group_left ()
+              last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
               last_over_time(etcd_server:peer_applied[3m] offset 3m)
-            )
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           keep_firing_for: 5m
           labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
@@ -1051,5 +1264,124 @@ spec:
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
               {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    # Without its input, an alert is silent as if all were well.
+    - name: etcd-native-input
+      rules:
+        # Filters drop whole families, so one metric stands for each family that the rules
+        # read. A member with a leader has finished starting, and exports them all, but only a
+        # follower is sure to have peers. If no target at all is known as a member or an
+        # exporter, the name of the job is all that is left.
+        - record: etcd_server:metrics_missing
+          expr: >-
+            group by (cluster, job, via, instance, missing) (
+              label_replace(
+                (
+                  etcd_server_id or etcd_mvcc_db_total_size_in_bytes > 0
+                  or up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 1 and up{job=~".*etcd.*"} offset 5m
+                  unless on () (etcd_server:target or etcd_monitor_build_info)
+                )
+                unless on (cluster, job, instance) etcd_server_has_leader
+              , "missing", "etcd_server_has_leader", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) etcd_server_id
+              , "missing", "etcd_server_id", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) etcd_server_quota_backend_bytes
+              , "missing", "etcd_server_quota_backend_bytes", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) etcd_mvcc_db_total_size_in_bytes
+              , "missing", "etcd_mvcc_db_total_size_in_bytes", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) etcd_debugging_mvcc_keys_total
+              , "missing", "etcd_debugging_mvcc_keys_total", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) process_cpu_seconds_total
+              , "missing", "process_cpu_seconds_total", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_code="OK"}
+              , "missing", "grpc_server_handled_total", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1
+                unless on (cluster, job, instance) (
+                  etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                  or etcd_disk_wal_fsync_duration_seconds
+                )
+              , "missing", "etcd_disk_wal_fsync_duration_seconds_bucket", "", "")
+              or label_replace(
+                etcd_server_has_leader == 1 and etcd_server_is_leader == 0
+                unless on (cluster, job, instance) (
+                  etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_network_active_peers
+                )
+              , "missing", "etcd_network_peer_round_trip_time_seconds_count", "", "")
+            )
+
+        # The range bridges failed scrapes.
+        - alert: EtcdServerMetricsMissing
+          expr: >-
+            count by (cluster, via, missing) (label_replace(label_join(
+              last_over_time(etcd_server:metrics_missing[5m])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          for: 15m
+          labels: {severity: warning, origin: native, kind: server_metrics_missing, type: monitoring}
+          annotations:
+            summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+            description: >-
+              Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
+              although every healthy member exports it. A filter probably drops it, with the rest of its family.
+            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+            command: etcd-monitor check prometheus URL
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+        # Only the name of its job suggests that such a target is etcd. Jobs whose working
+        # targets are something else are left out, and so are faults that another alert
+        # reports.
+        - alert: EtcdServerTargetNeverUp
+          expr: >-
+            group by (cluster, via, instance, pod, member) (label_replace(label_join(
+              up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 0 and up{job=~".*etcd.*"} offset 5m == 0
+              unless on (cluster, job, instance) etcd_server:target
+              unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
+              unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
+          for: 10m
+          labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
+          annotations:
+            summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+            description: >-
+              Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
+              scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
+            resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor check prometheus URL
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    # What keeps the consequences of a fault from being reported too.
+    - name: etcd-native-causes
+      rules:
+        # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
+        - alert: EtcdServerFaultKnown
+          expr: >-
+            group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
+              last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+              or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}
+              unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
+            , "fault_severity", "$1", "severity", "(.*)"))
+          labels: {severity: none, origin: native, type: monitoring}
+          annotations:
+            summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+            description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -18,6 +18,9 @@
 #   exported_service, so the rules read both.
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
+# * The annotation `command` is one of the runbook, and contains no label: people paste it
+#   into a shell. `resolved` is in the past tense, and has no figure: Prometheus expands
+#   it while the alert fires.
 # * A lost scrape must not restart `for`, or an exporter that often answers late would
 #   never raise an alert. So rules with a `for` fall back to the last value. They look
 #   back less far than `for`, or one bad scrape before a gap would become an alert. A
@@ -183,6 +186,8 @@ spec:
               {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
               needed for a quorum: {{ .Value | humanize }}{{ end }}{{ with printf "max by (member) (last_over_time(etcd_monitor_member_up{cluster=%q}[3m])) == 0" $labels.cluster | query | sortByLabel "member" }},
               down: {{ range $i, $m := . }}{{ if $i }}, {{ end }}{{ .Labels.member }}{{ end }}{{ end }}.
+            resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -205,6 +210,8 @@ spec:
               ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}:
               {{ .Value | humanize }}{{ end }}){{ end }}. Either the cluster is down, or the network between etcd-monitor
               and the cluster is.
+            resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -222,6 +229,8 @@ spec:
             description: >-
               {{ $labels.cluster }} was monitored within the last hour and is not any more. It was removed from the
               configuration, or its exporter is gone. No other alert can fire for this cluster.
+            resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
+            command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -230,6 +239,8 @@ spec:
         # number of members: an exporter that cannot reach the cluster does not know that
         # number, and exports the limit as configured. A member that is being defragmented
         # is away on purpose, and briefly.
+        # Each member that comes back restarts `for`: in a rolling restart, the next one may
+        # be gone before a scrape has seen them all.
         - alert: EtcdNoFaultTolerance
           expr: >-
             max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
@@ -243,6 +254,7 @@ spec:
               < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
             )
             unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+            unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
@@ -253,12 +265,11 @@ spec:
               {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
               of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
               {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+            resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Network partitions, split brain, and two clusters configured as one.
-    - name: etcd-monitor-partition
-      rules:
         # Every election looks like this for one to three seconds. A member that the
         # exporter cannot reach is down, not partitioned: it does not have this
         # series.
@@ -277,9 +288,18 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
               it sees no leader, or follows an outdated one. Clients connected to it cannot write.
+              {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+              {{- else }}The cluster has lost its quorum{{ end }}
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # This mutes EtcdQuorumLost. So it is in the same group, to fire at the same moment,
+        # and it stays for longer.
         - alert: EtcdNetworkPartition
           expr: >-
             max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
@@ -289,16 +309,21 @@ spec:
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
           for: 1m
-          keep_firing_for: 3m
+          keep_firing_for: 6m
           labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
           annotations:
             summary: 'A network partition has cost etcd cluster {{ $labels.cluster }} its quorum: {{ $labels.member }} is cut off.'
             description: >-
               Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others cannot reach each other.
               Neither side has a quorum, so all writes fail. Fix the network; do not restart members.
+            resolved: 'A network partition had cost etcd cluster {{ $labels.cluster }} its quorum.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+    # Exporters that disagree, split brain, and two clusters configured as one.
+    - name: etcd-monitor-partition
+      rules:
         # The strongest evidence of a partition: two exporters in different places
         # disagree, because one of them is on the side without a quorum.
         - alert: EtcdNetworkPartition
@@ -317,6 +342,8 @@ spec:
             description: >-
               One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
               locations is partitioned, and clients on the wrong side cannot write.
+            resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -334,6 +361,8 @@ spec:
             description: >-
               Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
               data diverge with every write.
+            resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -347,6 +376,8 @@ spec:
             description: >-
               The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
               Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters.
+            resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -367,20 +398,27 @@ spec:
             description: >-
               Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
               IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+            resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
+            command: curl -sS $MONITOR/metrics | grep member_info
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Restarting the leader, or moving leadership away before a restart, is one
-        # change. The limit is for a rolling restart of three members; each further
-        # member adds one. The extra 0.5 is there because increase() extrapolates and
-        # does not return whole numbers.
+        # Restarting the leader, or moving leadership away before a restart, is one change.
+        # The limit is for a rolling restart of three members; each further member of that
+        # hour adds one. increase() extrapolates, by much if a series is short, so this takes
+        # the larger of two counts that are never too high. The first is exact unless the
+        # exporter has restarted.
         - alert: EtcdLeaderFlapping
           expr: >-
-            max by (cluster) (increase(etcd_monitor_cluster_leader_changes_total[1h]))
+            max by (cluster) (
+              last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
+              or label_replace(
+                changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
+              , "across", "restarts", "", "")
+            )
             > on (cluster) (
               etcd_monitor:threshold{name="max_leader_changes_per_hour"}
-              + on (cluster) clamp_min(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
-              + 0.5
+              + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
             )
           keep_firing_for: 15m
           labels: {severity: warning, origin: exporter, kind: leader_flapping, type: leader_election}
@@ -389,6 +427,8 @@ spec:
             description: >-
               The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
               writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+            resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+            command: journalctl -u etcd --since=-1h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -424,8 +464,14 @@ spec:
               {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
               minutes{{ with printf "group by (endpoint, reason) (label_replace(last_over_time(etcd_monitor_member_unreachable{cluster=%q,member=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\"))" $labels.cluster $labels.member | query | sortByLabel "endpoint" }}
               ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.endpoint }}:
-              {{ .Labels.reason }}{{ end }}){{ end }}. Until it is back, the cluster's failure tolerance is
-              {{ with printf "min by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster | query }}{{ first . | value | humanize }}{{ else }}lower by one{{ end }}.
+              {{ .Labels.reason }}{{ end }}){{ end }}.
+              {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+              {{- else }}The cluster has lost its quorum{{ end }}
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -457,6 +503,13 @@ spec:
               ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
               which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
               configuration is out of date.
+              {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+              {{- else }}The cluster has lost its quorum{{ end }}
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -470,6 +523,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour. It may
               run out of memory, or fail its liveness probe.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+            command: journalctl -u etcd --since=-2h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -483,8 +538,14 @@ spec:
             summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
             description: >-
               The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
-              If they are voting members, they raise the quorum size, and the cluster tolerates fewer failures than it
-              appears to.
+              If they are voting members, they raise the quorum size.
+              {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+              {{- else }}The cluster has lost its quorum{{ end }}
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
+            command: etcdctl member list -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -497,6 +558,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
               it is promoted, it adds no fault tolerance.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -514,6 +577,8 @@ spec:
               {{ $labels.cluster }} runs these versions (number of
               members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
               {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+            resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -526,6 +591,8 @@ spec:
             description: >-
               A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
               upgrade takes effect, and new members can join only with the older version.
+            resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -537,6 +604,8 @@ spec:
             summary: 'The membership of etcd cluster {{ $labels.cluster }} has changed.'
             description: >-
               Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
+            resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
+            command: etcdctl member list -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -559,6 +628,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
               Serializable reads from it return stale data, and it cannot take over if another member fails.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
+            command: etcdctl endpoint status --cluster -w table
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -580,10 +651,19 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
           annotations:
-            summary: 'Alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}, raised for {{ if $labels.member }}{{ $labels.member }}{{ else }}all members{{ end }}.'
+            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
               The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
-              of {{ $labels.cluster }}. etcd rejects writes until the cause is fixed and the alarm is disarmed.
+              of {{ $labels.cluster }}.
+              {{- if eq $labels.alarm "NOSPACE" }} The database is full
+              {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }}:
+              its size is {{ .Value | humanize1024 }}B
+              {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }},
+              and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+              {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+              The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -602,6 +682,8 @@ spec:
             description: >-
               At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
               a client reads depends on the member it is connected to.
+            resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
+            command: etcd-monitor ctl repair corrupt --dry-run
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -631,6 +713,8 @@ spec:
             description: >-
               Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
               backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -643,6 +727,8 @@ spec:
             description: >-
               The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
               it has caught up with them. What a client reads depends on the member it is connected to.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -659,6 +745,8 @@ spec:
             description: >-
               {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
               snapshot now: deleted keys stay in the history only until the next compaction.
+            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+            command: etcd-monitor ctl snapshot save now.db
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -679,6 +767,9 @@ spec:
 
         # etcd raises NOSPACE by the size of the whole file, not by the part in use.
         # Without a quota the exporter reports +Inf, and the ratio is 0.
+        #
+        # Alertmanager drops the resolution of a muted alert. So this one and the next stay
+        # until EtcdAlarmActive has ended, if they were sent before it: a minute after `for`.
         - alert: EtcdDatabaseNearQuota
           expr: >-
             etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
@@ -686,6 +777,11 @@ spec:
             or
             etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
             > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
+            or
+            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+            and on (cluster, member)
+            ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
+            < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
@@ -693,17 +789,30 @@ spec:
             description: >-
               The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
               its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        - alert: EtcdDatabaseNearQuota
+        # While no exporter monitors the cluster, the last value is carried over. That costs
+        # much less than a range of a day.
+        - record: etcd_monitor:db_quota_ratio
           expr: >-
             etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-            > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+            or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
+
+        - alert: EtcdDatabaseNearQuota
+          expr: >-
+            etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
             or
-            last_over_time(etcd_monitor:db_size_bytes[1d]) / on (cluster, member) last_over_time(etcd_monitor:db_quota_bytes[1d])
+            etcd_monitor:db_quota_ratio
             and on (cluster, member) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
             and on (cluster) etcd_monitor:unobserved
+            or
+            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+            and on (cluster, member)
+            ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="critical"} + 6 * 60
+            < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
           for: 5m
           labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
@@ -711,6 +820,8 @@ spec:
             description: >-
               The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
               its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now.
+            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -727,6 +838,8 @@ spec:
               The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
               configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
               defragmentations take.
+            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -746,6 +859,8 @@ spec:
             description: >-
               In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
               {{ $value | humanizePercentage }} of the database quota.
+            resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
+            command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -754,6 +869,7 @@ spec:
         # needs three hours of history, 30 % of the quota in use, and the same trend
         # within the last two hours. If data arrives in bursts further apart, only the
         # alerts on the size fire.
+        # If the file is smaller than the data was, the trend is that from before a repair.
         - alert: EtcdDatabaseFillingUp
           expr: >-
             predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > on (cluster, member) etcd_monitor:db_quota_bytes
@@ -762,6 +878,7 @@ spec:
             and on (cluster, member)
             etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_quota_bytes > 0.3
             and on (cluster, member) last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            unless on (cluster, member) etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
           for: 30m
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
@@ -769,6 +886,8 @@ spec:
             description: >-
               At the growth rate of the last six hours, the data of {{ $labels.member }} in {{ $labels.cluster }} will
               reach {{ $value | humanize1024 }}B within a day, more than its quota.
+            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            command: etcd-monitor ctl census --live=30s
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -787,6 +906,8 @@ spec:
             description: >-
               Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
               counts towards the quota until then.
+            resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -804,6 +925,8 @@ spec:
             description: >-
               {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
               Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -825,6 +948,8 @@ spec:
               The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
               {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
               It should have been renewed by now.
+            resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -842,6 +967,8 @@ spec:
               The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
               {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
               TLS connections fail with an expired certificate.
+            resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -861,6 +988,8 @@ spec:
             description: >-
               The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
               configuration allows. Whatever takes them has stopped, or fails.
+            resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
+            command: curl -sS $MONITOR/metrics | grep _snapshot
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -876,6 +1005,8 @@ spec:
             summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
             description: >-
               The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+            resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
+            command: etcd-monitor diagnose --config.file=monitor.yml --cluster=NAME
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -900,6 +1031,8 @@ spec:
             summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
             description: >-
               There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
+            resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
+            command: curl -sS $MONITOR/metrics | grep _snapshot
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -955,7 +1088,8 @@ spec:
           expr: >-
             etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
               sum by (cluster, member, op) (
-                rate(etcd_monitor_probe_duration_seconds_bucket[5m]) and on (cluster, le) etcd_monitor:latency_bound
+                rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+                and on (cluster, le) etcd_monitor:latency_bound
               )
               or ((
                 histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
@@ -987,10 +1121,20 @@ spec:
           expr: >-
             (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
             + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+        # The failures of a member that was down do not count while a majority was up. In a
+        # rolling restart every member has some, although clients could always use the others.
+        # The ranges cover that of the rate, and the scrape before it.
         - record: etcd_monitor:probes_bad:rate5m
           expr: >-
             (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
-            + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+            + on (cluster, member, op) (
+              etcd_monitor:probes_failed:rate5m
+              unless on (cluster, member) (
+                min_over_time(etcd_monitor_member_up[8m]) == 0
+                and on (cluster) min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+              )
+              or etcd_monitor:probes_failed:rate5m * 0
+            )
 
         # The share of probes that were slow or failed, for the median member: clients
         # can switch to another member. One slow or dead member has its own alerts;
@@ -1031,6 +1175,8 @@ spec:
               is
               {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
               the limit is {{ .Value | humanizeDuration }}{{ end }}.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1047,26 +1193,36 @@ spec:
           for: 2m
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is burning its latency error budget fast ({{ $labels.op }}).'
+            summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
             description: >-
               Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
               {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # An outage that had its own alert stays in the long windows after its repair. It
+        # counts only if the failures go on.
         - alert: EtcdLatencySLOBurn
           expr: >-
             etcd_monitor:probes_bad:ratio6h > 6 * 0.001
             and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
             and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
             and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
+            unless on (cluster, op) (
+              etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
+              and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+            )
           for: 15m
           labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is burning its latency error budget ({{ $labels.op }}).'
+            summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
             description: >-
               Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
               {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1113,6 +1269,8 @@ spec:
             description: >-
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+            resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1127,13 +1285,20 @@ spec:
             description: >-
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes.
+            resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Three stalls in an hour. increase() extrapolates, by much while a series is
-        # young; `for` outlasts that.
+        # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping.
         - alert: EtcdMemberStalling
-          expr: max by (cluster, member) (sum without (cause) (increase(etcd_monitor_member_stalls_total[1h]))) > 2.5
+          expr: >-
+            max by (cluster, member) (sum without (cause) (
+              last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
+              or label_replace(
+                changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+              , "across", "restarts", "", "")
+            )) >= 3
           for: 5m
           labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
           annotations:
@@ -1141,6 +1306,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
               the last hour. Each stall can expire leases and cause an election.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+            command: journalctl -u etcd --since=-1h | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1158,6 +1325,8 @@ spec:
             description: >-
               The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+            command: journalctl -u etcd --since=-30min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1180,6 +1349,8 @@ spec:
               The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }}
               is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than
               a round trip.
+            resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1210,15 +1381,19 @@ spec:
             description: >-
               At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
               for minutes. The leader's disk cannot keep up with the write load, or there is no quorum.
+            resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
         # stays silent for as long as they are still within the window.
+        # Each election causes a burst, and those of a rolling restart would add up to `for`.
         - alert: EtcdProposalsFailing
           expr: >-
             max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
             and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
+            unless on (cluster) changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
@@ -1227,6 +1402,8 @@ spec:
             description: >-
               {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
               minutes, although the cluster has a quorum.
+            resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1245,6 +1422,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
               that it has not applied. At 5000 etcd rejects further proposals.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1258,6 +1437,8 @@ spec:
             description: >-
               On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
               than 100ms to apply. Large range requests and transactions are the usual cause; the member's log shows them.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+            command: journalctl -u etcd --since=-15min | etcd-monitor explain
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1318,6 +1499,8 @@ spec:
             description: >-
               Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
               objective allows 0.1 %.
+            resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1334,9 +1517,13 @@ spec:
               Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
               failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
               the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # An outage that had its own alert stays in the long windows after its repair. It
+        # counts only if the failures go on.
         - alert: EtcdGRPCErrorsSlowBurn
           expr: >-
             (
@@ -1348,6 +1535,10 @@ spec:
             )
             and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
             and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
+            unless on (cluster) (
+              etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
+              and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
+            )
           for: 15m
           labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
           annotations:
@@ -1355,6 +1546,8 @@ spec:
             description: >-
               Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
               objective allows 0.1 %.
+            resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1376,6 +1569,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
               descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1391,6 +1586,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
               configured limit. This includes the database, which is memory-mapped.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1407,6 +1604,8 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
               to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1420,23 +1619,31 @@ spec:
               At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
               for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
               memory.
+            resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Both many and twice as many as a day ago: a cluster that is simply large is
         # not a leak.
+        # After a rolling restart, the same watchers are on fewer members, so their total must
+        # have grown too.
         - alert: EtcdWatcherExplosion
           expr: >-
             etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
             and on (cluster, member)
             etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d)
+            unless on (cluster)
+            sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
           for: 15m
           labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
           annotations:
             summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
-              as a day ago. Either a client leaks watchers, or many clients have reconnected to this member.
+              as a day ago. Either a client leaks watchers, or there are many new clients.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1457,6 +1664,8 @@ spec:
             description: >-
               {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
               every one of them, and a new leader has to take them all over.
+            resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+            command: etcdctl lease list | head -1
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1502,6 +1711,8 @@ spec:
               The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
               {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
               the target is {{ .Value | humanize }}{{ end }}.
+            resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1516,6 +1727,8 @@ spec:
             description: >-
               The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
               more than twice its interval. A drop in performance would go unnoticed.
+            resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
+            command: kubectl get cronjobs,jobs -A | grep benchmark
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1535,6 +1748,8 @@ spec:
             description: >-
               The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
               {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
+            resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+            command: curl -s http://pushgateway:9091/metrics | grep -E '^push_(failure_)?time_seconds'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1548,26 +1763,28 @@ spec:
             group by (cluster, job, instance) (etcd_monitor_cluster_up)
             or etcd_monitor:exporter_cluster and on (job, instance) up == 0
 
-        # Clusters that are not monitored because their exporters are down or gone.
-        - record: etcd_monitor:unobserved
-          expr: >-
-            group by (cluster) (
-              etcd_monitor:exporter_cluster and on (job, instance) up == 0
-              or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
-            )
-            unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-
-        # One alert for each cluster of each exporter that does not respond. It fires with
-        # the first failed scrape, stays for a while after the last, and is never sent to
-        # anyone. It only mutes alerts about members that are scraped through the exporter,
-        # since those look down too. The second part is for exporters that are gone from
-        # service discovery, if none is left.
-        - alert: EtcdMonitorDown
+        # The same for exporters that do not respond. The second part is for exporters that
+        # are gone from service discovery, if none is left.
+        - record: etcd_monitor:exporter_lost
           expr: >-
             group by (cluster, job, instance) (
               etcd_monitor:exporter_cluster and on (job, instance) up == 0
               or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
             )
+
+        # Clusters that are not monitored because their exporters are down or gone.
+        - record: etcd_monitor:unobserved
+          expr: >-
+            group by (cluster) (etcd_monitor:exporter_lost)
+            unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+
+        # One alert for each cluster of each exporter that does not respond. It fires with
+        # the first failed scrape, stays for a while after the last, and is never sent to
+        # anyone. It only mutes alerts about members that are scraped through the exporter,
+        # since those look down too.
+        - alert: EtcdMonitorDown
+          expr: >-
+            etcd_monitor:exporter_lost
           keep_firing_for: 5m
           labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
@@ -1602,13 +1819,15 @@ spec:
           for: 5m
           labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
-            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down.'
+            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             description: >-
               Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
               this exporter monitors could fail without an
               alert{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}. Not monitored now:
               {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
               and others, {{ len . }} in total{{ end }}{{ end }}.
+            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            command: curl -sS $MONITOR/-/healthy
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1621,6 +1840,8 @@ spec:
             description: >-
               Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
               monitored by another etcd-monitor.
+            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
+            command: curl -sS $MONITOR/-/healthy
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1635,6 +1856,8 @@ spec:
             description: >-
               Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
               the target. If it monitors several clusters, one that works hides the failure of another.
+            resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor check prometheus URL
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1648,6 +1871,8 @@ spec:
             description: >-
               The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
               until etcd-monitor is restarted, which then fails.
+            resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
+            command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1661,6 +1886,8 @@ spec:
             description: >-
               The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
               fire.
+            resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
+            command: curl -s $MONITOR/metrics | grep -E 'quorum_unknown|collector_success.* 0|digest_error|rpc_permitted.* 0|member_unreachable'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1678,6 +1905,8 @@ spec:
             description: >-
               Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
               the cluster loses its quorum, EtcdQuorumLost will not fire.
+            resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1696,6 +1925,8 @@ spec:
             description: >-
               The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
               memory and file descriptors cannot fire.
+            resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1709,6 +1940,8 @@ spec:
               For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
               {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
               alerts are delayed by as much.
+            resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
+            command: curl -s $MONITOR/metrics | grep -E 'scrape_duration_seconds|member_(rtt_seconds|unreachable)'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1724,6 +1957,8 @@ spec:
             description: >-
               For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
               database has failed. History waits in memory; when that is full, the oldest is lost.
+            resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
+            command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1735,6 +1970,8 @@ spec:
             description: >-
               etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ $value | humanize }} rows of history in
               the last 15 minutes: its database takes them too slowly, or not at all.
+            resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
+            command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1749,6 +1986,8 @@ spec:
             description: >-
               Only {{ $value | humanize1024 }}B are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
               its history. Once the disk is full, no more history is stored.
+            resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+            command: df -h /var/lib/etcd-monitor
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -1764,6 +2003,8 @@ spec:
             description: >-
               The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
               the steps, and the command that carries them out.
+            resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
+            command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1777,6 +2018,8 @@ spec:
             description: >-
               The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
               shows why.
+            resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
+            command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1790,6 +2033,8 @@ spec:
             description: >-
               No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
               lock, and the command that releases it if that process has crashed.
+            resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
+            command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1805,3 +2050,124 @@ spec:
               no longer delivers alerts.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
             dashboard_url: /d/etcd-monitor-cluster
+
+    # Without its input, an alert is silent as if all were well.
+    - name: etcd-monitor-input
+      rules:
+        # Filters drop whole families, so one metric stands for each collector that always has
+        # some. A collector that is off does not report its success. Clusters that the
+        # exporter has only just begun to monitor, or cannot read, are left out.
+        - record: etcd_monitor:metrics_missing
+          expr: >-
+            group by (cluster, job, instance, missing) (
+              label_replace(
+                etcd_monitor_cluster_up
+                unless on (cluster, job, instance) etcd_monitor_scrape_collector_success
+              , "missing", "etcd_monitor_scrape_collector_success", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="quorum"} == 1
+                unless on (cluster, job, instance) etcd_monitor_cluster_up
+              , "missing", "etcd_monitor_cluster_up", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="leader"} == 1
+                unless on (cluster, job, instance) etcd_monitor_cluster_leader_changes_total
+              , "missing", "etcd_monitor_cluster_leader_changes_total", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="members"} == 1
+                unless on (cluster, job, instance) etcd_monitor_member_up
+              , "missing", "etcd_monitor_member_up", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="alarms"} == 1
+                unless on (cluster, job, instance) etcd_monitor_member_alarm_active
+              , "missing", "etcd_monitor_member_alarm_active", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="database"} == 1
+                unless on (cluster, job, instance) etcd_monitor_member_db_size_bytes
+              , "missing", "etcd_monitor_member_db_size_bytes", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="raft"} == 1
+                unless on (cluster, job, instance) etcd_monitor_member_revision
+              , "missing", "etcd_monitor_member_revision", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
+                unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+              , "missing", "etcd_monitor_threshold", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="probes"} == 1
+                unless on (cluster, job, instance) (
+                  etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
+                  or etcd_monitor_probe_duration_seconds
+                  or etcd_monitor_probe_errors_total > 0 unless on (cluster, job, instance) etcd_monitor_probes_answered_total
+                )
+              , "missing", "etcd_monitor_probe_duration_seconds_bucket", "", "")
+              or label_replace(
+                etcd_monitor_scrape_collector_success{collector="digest"} == 1
+                unless on (cluster, job, instance) (
+                  etcd_monitor_member_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                  or etcd_monitor_member_wal_fsync_duration_seconds
+                  or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
+                )
+              , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
+            )
+            and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
+            unless on (cluster, job, instance) (
+              etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+              or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
+              or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+            )
+
+        # The range bridges failed scrapes.
+        - alert: EtcdMetricsMissing
+          expr: >-
+            group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
+          for: 15m
+          labels: {severity: warning, origin: exporter, kind: metrics_missing, type: monitoring}
+          annotations:
+            summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+            description: >-
+              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
+              probably drops it, with the rest of its family.
+            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+            command: etcd-monitor check prometheus URL
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+        # Only the name of its job suggests that such a target is an exporter. EtcdMonitorDown
+        # reports those that were up before, and that there is none at all.
+        - alert: EtcdMonitorNeverUp
+          expr: >-
+            max by (job, instance) (up{job=~".*etcd-monitor.*", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+            and on () etcd_monitor_build_info
+            unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          for: 15m
+          labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
+          annotations:
+            summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+            description: >-
+              Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
+              known. Clusters that only this exporter monitors could fail without an alert.
+            resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+            command: etcd-monitor check prometheus URL
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+            dashboard_url: /d/etcd-monitor-cluster
+
+    # What keeps the consequences of a fault from being reported too.
+    - name: etcd-monitor-causes
+      rules:
+        # Never sent. Alertmanager mutes consequences by the kind of their cause, and this
+        # alert has the kind of each other one, for longer: a consequence stays in a range of
+        # five minutes, and may fire before a cause with a long `for`. Only the first twelve
+        # minutes of waiting count, or a cause that never fires could mute for ever.
+        - alert: EtcdFaultKnown
+          expr: >-
+            group by (cluster, member, kind, alarm, fault_severity) (label_replace(
+              last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+              or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}
+              unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
+            , "fault_severity", "$1", "severity", "(.*)"))
+          labels: {severity: none, origin: exporter, type: monitoring}
+          annotations:
+            summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+            description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -24,6 +24,8 @@ const (
 	maxResponse = 16 << 20
 	// originFilter selects the alerts of our rules, as Alertmanager may have thousands of others.
 	originFilter = `origin=~"exporter|native|apiserver"`
+	// shadowFilter leaves out EtcdFaultKnown and its twin, which only repeat other alerts to mute their consequences.
+	shadowFilter = `fault_severity=""`
 )
 
 // Active is the current state of an alert in Alertmanager.
@@ -78,7 +80,7 @@ func (a *Alertmanager) Close() {
 // Alerts returns the current alerts of our rules, including silenced ones. They are at most a few
 // seconds old. Their maps are shared and must not be modified.
 func (a *Alertmanager) Alerts() ([]Active, error) {
-	return fetch(a, &a.alerts, "/api/v2/alerts?filter="+url.QueryEscape(originFilter), a.activeOf)
+	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, shadowFilter}}.Encode(), a.activeOf)
 }
 
 // Silences returns all silences, including expired ones.

@@ -109,7 +109,7 @@ var chapters = []struct{ title, prefix, text string }{
 		"    thresholds: {max_latency_ms: 50}\n  - name: west\n    dns_srv: west.example.com\n  - name: lab\n    file: lab-targets.yml\n```\n\n" +
 		"A target file (`file`) is checked for changes every 2 seconds, and the SRV records (`dns_srv`) every 30 seconds. In a target file, `null` means absent. Connections to unchanged endpoints are kept. If a lookup fails, the last good list stays in use, and `etcd_monitor_cluster_discovery_success` becomes 0. " +
 		"SRV records without TLS are used only if there are no others and TLS is not configured. The members' certificates must be valid for the host names in the records. This differs from etcdctl, which expects them to be valid for the domain. If yours are made for etcdctl, set `tls.server_name` to the domain.\n\n" +
-		"The `labels` of a cluster are not added to each of its metrics. To use one in a query, join it from `etcd_monitor_cluster_info`: `etcd_monitor_cluster_has_quorum * on (cluster) group_left (env) etcd_monitor_cluster_info`."},
+		"The `labels` of a cluster are not added to each of its metrics, unless `prometheus.keep_labels` names them. To use another one in a query, join it from `etcd_monitor_cluster_info`: `etcd_monitor_cluster_has_quorum * on (cluster) group_left (env) etcd_monitor_cluster_info`."},
 	{"HTTP", "api", ""},
 	{"Monitoring", "monitoring", ""},
 	{"Logging", "logging", ""},

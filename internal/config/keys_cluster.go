@@ -4,7 +4,7 @@ import "time"
 
 // clusterKeys are the keys of one cluster: below etcd, and in each element of clusters.
 var clusterKeys = []key{
-	{path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name", doc: "Name of the cluster, used as the label `cluster`. Names must be unique. History is stored under this name."},
+	{path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name", doc: "Name of the cluster, by default in the label `cluster`. Names must be unique. History is stored under this name."},
 	{path: "endpoints", kind: kindList, def: DefaultEndpoint, flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
 	{path: "dns_srv", kind: kindText, check: domain, doc: "Domain to discover the endpoints from, using the SRV records `_etcd-client-ssl._tcp` and `_etcd-client._tcp`. Use instead of `endpoints`."},
 	{path: "file", kind: kindFile, doc: "File to read the endpoints from, in the format of Prometheus file_sd (YAML or JSON). It is reloaded when it changes. Use instead of `endpoints`."},

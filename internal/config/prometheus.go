@@ -101,11 +101,11 @@ func (f *File) Prometheus() promql.Site {
 // on one of them would match nothing, and disarm its alert.
 var TakenLabels = strings.Fields(`
 	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
-	dry_run either endpoint exported_cluster exported_endpoint exported_service field file goarch goos goversion group
-	grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method missing name op
-	operation origin peer pod policy prefix quantile reason Remote resource result revision rpc scope server_id
-	server_version service severity slo source status storage storage_cluster_id storage_version subject subresource
-	success tags To type use verb version via`)
+	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
+	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
+	missing name op operation origin peer pod policy prefix quantile reason Remote resource result revision rpc scope
+	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
+	subresource success tags To type use verb version via`)
 
 // freeLabel checks the name of a label that a site wants in all queries.
 func freeLabel(v any) error {

@@ -1,264 +1,160 @@
-# Alerts for etcd clusters, based only on the metrics of etcd-monitor.
-#
-#   severity  critical wakes someone up, warning can wait until the morning
-#   origin    exporter
-#   kind      what happened. etcd-native.rules.yml uses the same word for the same
-#             fault: while an alert with origin="exporter" fires, Alertmanager mutes
-#             the one with origin="native" for the same cluster and kind
-#   type      the broad category, for routing and reports
-#
-# Conventions:
-#
-# * Scrape labels (instance, job, pod, namespace) are aggregated away. Two exporters
-#   that watch one cluster raise one alert, and the exporter's address is never
-#   mistaken for a member's. rate() and increase() come before the aggregation, or a
-#   counter reset would look like an increase.
-# * The labels `endpoint` and `service` collide with those that the Prometheus Operator
-#   gives to targets. Without honorLabels, ours are renamed to exported_endpoint and
-#   exported_service, so the rules read both.
-# * Values go into annotations, never into labels. A label that changes with the
-#   value creates a new alert at every evaluation, and `for` never elapses.
-# * A lost scrape must not restart `for`, or an exporter that often answers late would
-#   never raise an alert. So rules with a `for` fall back to the last value. They look
-#   back less far than `for`, or one bad scrape before a gap would become an alert. A
-#   restart of the exporter leaves a longer gap, which keep_firing_for bridges.
-# * Scrapes may be 5 seconds to 2 minutes apart. A sample counts until the next one, so
-#   a single scrape during an election could outlast a `for` of one minute. Such rules
-#   pause while a sample is a minute old and differs from the one before:
-#     time() - timestamp(X) >= 60 unless X == last_over_time(X[5m] offset 2m)
-# * Histograms may be stored as classic buckets, as native histograms, or as both. The
-#   buckets come first, and `or` keeps the other form from counting too.
-# * What cannot be measured has no series, so rules that need it stay silent. Other
-#   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
-#   EtcdMonitorDown.
-# * Limits come from etcd_monitor_threshold, which the exporter's flags and
-#   configuration set for each cluster. The numbers here are fallbacks; do not edit
-#   them.
-#
-# Requires Prometheus 2.42 or later.
 groups:
-  # One rule per limit: the largest value that any exporter reports for the cluster,
-  # or else the default. The rules therefore also work with an exporter whose
-  # thresholds collector is off, or that is too old to know a limit.
   - name: etcd-monitor-thresholds
     rules:
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
         labels: {name: max_latency_seconds}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
         labels: {name: max_db_size_bytes}
-      # A cluster with one member cannot have two members up.
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m]))
-          or clamp_max(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m])) or clamp_max(max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
         labels: {name: min_available_nodes}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 3
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 3
         labels: {name: max_leader_changes_per_hour}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
         labels: {name: max_error_ratio}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
         labels: {name: min_free_quota_ratio}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100
         labels: {name: max_pending_proposals}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
         labels: {name: db_quota_ratio_warning}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
         labels: {name: db_quota_ratio_critical}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
         labels: {name: wal_fsync_p99_seconds_warning}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
         labels: {name: wal_fsync_p99_seconds_critical}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
         labels: {name: backend_commit_p99_seconds}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="watchers"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="watchers"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
         labels: {name: watchers}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="leases"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="leases"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
         labels: {name: leases}
-      # No default: how much memory is too much depends on the machine.
       - record: etcd_monitor:threshold
-        expr: max by (cluster) (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
         labels: {name: memory_bytes}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
         labels: {name: certificate_warning_seconds}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
         labels: {name: certificate_critical_seconds}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
         labels: {name: snapshot_max_age_seconds}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
         labels: {name: keys_fall_ratio}
       - record: etcd_monitor:threshold
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m]))
-          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100
         labels: {name: keys_fall_min}
-
-  # Whether the cluster works. The exporter confirms the quorum with a read; it does
-  # not count targets.
   - name: etcd-monitor-quorum
     rules:
-      # An election takes seconds, `for` is a minute. If two exporters disagree, the
-      # one that sees a quorum is right, because a read succeeded. keep_firing_for
-      # is as long as the failures stay in the windows of the alerts that
-      # Alertmanager mutes under this one.
-      #
-      # Like some other critical alerts, this one stays while no exporter monitors the
-      # cluster. Otherwise the fault would be reported as resolved.
       - alert: EtcdQuorumLost
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-          unless on (cluster) (
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
-          or
-          group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
-          and on (cluster) etcd_monitor:unobserved
+          ) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has lost its quorum.'
           description: >-
-            No voting member of {{ $labels.cluster }} can serve a linearizable read, so writes fail
-            too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
-            Voting members up:
-            {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-            needed for a quorum: {{ .Value | humanize }}{{ end }}{{ with printf "max by (member) (last_over_time(etcd_monitor_member_up{cluster=%q}[3m])) == 0" $labels.cluster | query | sortByLabel "member" }},
-            down: {{ range $i, $m := . }}{{ if $i }}, {{ end }}{{ .Labels.member }}{{ end }}{{ end }}.
+            No voting member of {{ $labels.«cluster:» }} can serve a linearizable read, so writes fail too{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}. Voting members up: {{ .Value | humanize }}{{ end }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_size{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}, needed for a quorum: {{ .Value | humanize }}{{ end }}{{ with printf "max by (member«keep:, LABEL») (last_over_time(etcd_monitor_member_up{«cluster:»=%q«keep:,LABEL=%q»}[3m])) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "member" }}, down: {{ range $i, $m := . }}{{ if $i }}, {{ end }}{{ .Labels.member }}{{ end }}{{ end }}.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The exporter has a cluster_up series for every configured cluster, so a
-      # cluster that is entirely gone shows as 0 rather than as missing data.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterUnreachable
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
-          or
-          group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
-          and on (cluster) etcd_monitor:unobserved
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
         annotations:
-          summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
+          summary: 'No member of etcd cluster {{ $labels.«cluster:» }} responds.'
           description: >-
-            etcd-monitor cannot reach any endpoint of
-            {{ $labels.cluster }}{{ with printf "count by (reason) (group by (endpoint, reason) (label_replace(last_over_time(etcd_monitor_member_unreachable{cluster=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\")))" $labels.cluster | query | sortByLabel "reason" }}
-            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}:
-            {{ .Value | humanize }}{{ end }}){{ end }}. Either the cluster is down, or the network between etcd-monitor
-            and the cluster is.
+            etcd-monitor cannot reach any endpoint of {{ $labels.«cluster:» }}{{ with printf "count by (reason«keep:, LABEL») (group by (endpoint, reason«keep:, LABEL») (label_replace(last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\")))" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}: {{ .Value | humanize }}{{ end }}){{ end }}. Either the cluster is down, or the network between etcd-monitor and the cluster is.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The counterpart for a cluster whose series is gone. After a cluster is
-      # deliberately removed from the configuration, this resolves by itself within
-      # an hour.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterNoLongerObserved
-        expr: >-
-          group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
-          unless on (cluster) group by (cluster) (etcd_monitor_cluster_up)
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h])) unless on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up)
         for: 10m
         labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer monitored.'
           description: >-
-            {{ $labels.cluster }} was monitored within the last hour and is not any more. It was removed from the
-            configuration, or its exporter is gone. No other alert can fire for this cluster.
+            {{ $labels.«cluster:» }} was monitored within the last hour and is not any more. It was removed from the configuration, or its exporter is gone. No other alert can fire for this cluster.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not monitored.'
+          command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Learners do not count, and clusters of one or two members never tolerate a
-      # failure. min_available_nodes may be higher than the quorum, and higher than the
-      # number of members: an exporter that cannot reach the cluster does not know that
-      # number, and exports the limit as configured. A member that is being defragmented
-      # is away on purpose, and briefly.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdNoFaultTolerance
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1
-          and on (cluster) (
-            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
-            or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
-          )
-          unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1 and on («cluster:»«keep:, LABEL») (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
+            or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="min_available_nodes"}
+            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m]))
+          ) unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
         annotations:
-          summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
+          summary: 'Too few voting members of etcd cluster {{ $labels.«cluster:» }} are working.'
           description: >-
-            Only
-            {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
-            of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
-            {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+            Only {{ $value | humanize }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }} of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.«cluster:» }} serve linearizable reads. {{ if printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m])) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+          resolved: 'Too few voting members of etcd cluster {{ $labels.«cluster:» }} were working.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Network partitions, split brain, and two clusters configured as one.
-  - name: etcd-monitor-partition
-    rules:
-      # Every election looks like this for one to three seconds. A member that the
-      # exporter cannot reach is down, not partitioned: it does not have this
-      # series.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNetworkPartition
-        expr: >-
-          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-          unless on (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 unless on («cluster:», member«keep:, LABEL») (
             time() - timestamp(etcd_monitor_member_partition_suspected) >= 60
             unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
           )
@@ -266,39 +162,37 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is cut off from its peers.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
-            it sees no leader, or follows an outdated one. Clients connected to it cannot write.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} responds to etcd-monitor but cannot serve linearizable reads: it sees no leader, or follows an outdated one. Clients connected to it cannot write. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNetworkPartition
-        expr: >-
-          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-          unless on (cluster) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
-        keep_firing_for: 3m
+        keep_firing_for: 6m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'A network partition has cost etcd cluster {{ $labels.cluster }} its quorum: {{ $labels.member }} is cut off.'
+          summary: 'A network partition has cost etcd cluster {{ $labels.«cluster:» }} its quorum: {{ $labels.member }} is cut off.'
           description: >-
-            Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others cannot reach each other.
-            Neither side has a quorum, so all writes fail. Fix the network; do not restart members.
+            Enough members of {{ $labels.«cluster:» }} are up, but {{ $labels.member }} and others cannot reach each other. Neither side has a quorum, so all writes fail. Fix the network; do not restart members.
+          resolved: 'A network partition had cost etcd cluster {{ $labels.«cluster:» }} its quorum.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The strongest evidence of a partition: two exporters in different places
-      # disagree, because one of them is on the side without a quorum.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-partition
+    rules:
       - alert: EtcdNetworkPartition
-        expr: >-
-          min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
-          != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
-          unless on (cluster) (
+        expr: |-
+          min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
@@ -306,963 +200,822 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
         annotations:
-          summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.«cluster:» }} has a quorum.'
           description: >-
-            One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
-            locations is partitioned, and clients on the wrong side cannot write.
+            One etcd-monitor sees a quorum in {{ $labels.«cluster:» }} and another does not. The network between their locations is partitioned, and clients on the wrong side cannot write.
+          resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Two leaders, each confirmed by a read, twice in a row. That excludes a
-      # deposed leader, which still claims to lead for half a second. The metric's
-      # other reason, cluster_id, belongs to the next alert, so that one mistake
-      # pages once.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSplitBrain
-        expr: max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
+          summary: 'Split brain: etcd cluster {{ $labels.«cluster:» }} has two active leaders.'
           description: >-
-            Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
-            data diverge with every write.
+            Two leaders of {{ $labels.«cluster:» }} serve linearizable reads at the same time. Both accept writes, so their data diverge with every write.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterIDMismatch
-        expr: max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
         annotations:
-          summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ $value | humanize }} different clusters.'
+          summary: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belong to {{ $value | humanize }} different clusters.'
           description: >-
-            The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
-            Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters.
+            The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters.
+          resolved: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belonged to different clusters.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Two exporters that call different clusters by the same name, often "default".
-      # Alerts combine all exporters of a cluster name, so they would mix them up. One
-      # exporter alone can have two IDs, while an endpoint of a restored cluster is
-      # silent, so there must be more than any exporter has.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterIDMismatch
-        expr: >-
-          count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
-          > on (cluster) max by (cluster) (
-            count by (cluster, job, instance) (group by (cluster, job, instance, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
+        expr: |-
+          count by («cluster:»«keep:, LABEL») (group by («cluster:», cluster_id«keep:, LABEL») (last_over_time(etcd_monitor_member_info[3m]))) > on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (
+            count by («cluster:», job, instance«keep:, LABEL») (group by («cluster:», job, instance, cluster_id«keep:, LABEL») (last_over_time(etcd_monitor_member_info[3m])))
           )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
         annotations:
-          summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
-            IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+            Several etcd-monitors use the name {{ $labels.«cluster:» }}, but for {{ $value | humanize }} clusters with different IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+          resolved: 'Different clusters were monitored as etcd cluster {{ $labels.«cluster:» }}.'
+          command: curl -sS $MONITOR/metrics | grep member_info
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Restarting the leader, or moving leadership away before a restart, is one
-      # change. The limit is for a rolling restart of three members; each further
-      # member adds one. The extra 0.5 is there because increase() extrapolates and
-      # does not return whole numbers.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLeaderFlapping
-        expr: >-
-          max by (cluster) (increase(etcd_monitor_cluster_leader_changes_total[1h]))
-          > on (cluster) (
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
+            or label_replace(
+              changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
+            , "across", "restarts", "", "")
+          ) > on («cluster:»«keep:, LABEL») (
             etcd_monitor:threshold{name="max_leader_changes_per_hour"}
-            + on (cluster) clamp_min(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
-            + 0.5
+            + on («cluster:»«keep:, LABEL») clamp_min(max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
           )
         keep_firing_for: 15m
         labels: {severity: warning, origin: exporter, kind: leader_flapping, type: leader_election}
         annotations:
-          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
-            writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+            The leader of {{ $labels.«cluster:» }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+          resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Individual members.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-members
     rules:
-      # A reboot takes about three minutes. A member does not respond while it is
-      # being defragmented; its own metrics say that it is.
-      #
-      # A member that was already down when the exporter started has no member_up if
-      # it is known only from the member list: behind a NAT, none of the advertised
-      # addresses can be reached. So it counts as down only if another member can be
-      # reached at its own.
       - alert: EtcdMemberDown
-        expr: >-
-          max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
-          or
-          max by (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1 or max by («cluster:», member«keep:, LABEL») (
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
-            unless on (cluster, endpoint)
+            unless on («cluster:», endpoint«keep:, LABEL»)
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
-          )
-          and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
-          unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+          ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is down.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
-            minutes{{ with printf "group by (endpoint, reason) (label_replace(last_over_time(etcd_monitor_member_unreachable{cluster=%q,member=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\"))" $labels.cluster $labels.member | query | sortByLabel "endpoint" }}
-            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.endpoint }}:
-            {{ .Labels.reason }}{{ end }}){{ end }}. Until it is back, the cluster's failure tolerance is
-            {{ with printf "min by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster | query }}{{ first . | value | humanize }}{{ else }}lower by one{{ end }}.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has not responded for more than three minutes{{ with printf "group by (endpoint, reason«keep:, LABEL») (label_replace(last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,member=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\"))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query | sortByLabel "endpoint" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.endpoint }}: {{ .Labels.reason }}{{ end }}){{ end }}. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was down.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The same for a configured endpoint that has not responded since the exporter
-      # started. If members advertise other addresses, it is unknown which member it
-      # is. If all members are up, the endpoint is out of date, or its member never
-      # joined. That matters only if it leaves the cluster with fewer than three.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberDown
-        expr: >-
-          max by (cluster, endpoint) (label_replace(
+        expr: |-
+          max by («cluster:», endpoint«keep:, LABEL») (label_replace(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
             or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
-          unless on (cluster, endpoint)
-          label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          and on (cluster) (
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)") and on («cluster:»«keep:, LABEL») (
             last_over_time(etcd_monitor_member_configured[3m])
-            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
-            or on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+            unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
+            or on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_voters[3m]) < 3
           )
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
         annotations:
-          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
+          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} does not respond.'
           description: >-
-            {{ $labels.endpoint }} has not responded since etcd-monitor was
-            started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
-            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
-            which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
-            configuration is out of date.
+            {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason«keep:, LABEL») (last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,exported_endpoint=%q}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known which member of {{ $labels.«cluster:» }} it belongs to. Either that member is down or never joined, or the address in the configuration is out of date. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} did not respond.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A member that keeps restarting is up again before EtcdMemberDown fires. A rolling
-      # restart restarts each member once. Only a restart resets a process's CPU time.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberRestarting
-        expr: max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
         labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} keeps restarting.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour. It may
-            run out of memory, or fail its liveness probe.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour. It may run out of memory, or fail its liveness probe.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} restarted repeatedly.'
+          command: journalctl -u etcd --since=-2h | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A member counts towards the quorum size as soon as it is added. Starting it
-      # should take less than ten minutes.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberUnstarted
-        expr: max by (cluster) (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
         for: 10m
         labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has a member that was added but never started.'
           description: >-
-            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
-            If they are voting members, they raise the quorum size, and the cluster tolerates fewer failures than it
-            appears to.
+            The member list of {{ $labels.«cluster:» }} has members that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had a member that was added but not started.'
+          command: etcdctl member list -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLearnerStuck
-        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
         for: 1h
         labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is still a learner.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
-            it is promoted, it adds no fault tolerance.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has been a learner for an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was a learner for too long.'
+          command: etcdctl endpoint status --cluster -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Silent for a day, to leave time for an upgrade.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdVersionSkew
-        expr: >-
-          count by (cluster) (
-            group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
+        expr: |-
+          count by («cluster:»«keep:, LABEL») (
+            group by («cluster:», version«keep:, LABEL») (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
           ) > 1
         for: 24h
         labels: {severity: info, origin: exporter, kind: version_skew, type: version}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has been running {{ $value | humanize }} different versions for a day.'
           description: >-
-            {{ $labels.cluster }} runs these versions (number of
-            members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
-            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+            {{ $labels.«cluster:» }} runs these versions (number of members):{{ range printf "count by (version«keep:, LABEL») (group by (member, version«keep:, LABEL») (last_over_time(etcd_monitor_member_info{«cluster:»=%q«keep:,LABEL=%q»,version!=\"\"}[3m])))" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "version" }} {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+          resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
+          command: etcdctl endpoint status --cluster -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDowngradeOpen
-        expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
         for: 24h
         labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
         annotations:
-          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
+          summary: 'A downgrade of etcd cluster {{ $labels.«cluster:» }} has been pending for a day.'
           description: >-
-            A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
-            upgrade takes effect, and new members can join only with the older version.
+            A downgrade of {{ $labels.«cluster:» }} was enabled, but neither completed nor cancelled. Until then, no upgrade takes effect, and new members can join only with the older version.
+          resolved: 'A downgrade of etcd cluster {{ $labels.«cluster:» }} was pending.'
+          command: etcdctl endpoint status --cluster -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Informational: membership changes should never go unnoticed.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMembershipChanged
-        expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
         labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
         annotations:
-          summary: 'The membership of etcd cluster {{ $labels.cluster }} has changed.'
+          summary: 'The membership of etcd cluster {{ $labels.«cluster:» }} has changed.'
           description: >-
-            Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
+            Members of {{ $labels.«cluster:» }} were added, removed or promoted within the last 15 minutes.
+          resolved: 'The membership of etcd cluster {{ $labels.«cluster:» }} changed.'
+          command: etcdctl member list -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Revisions are compared within one scrape of one exporter, or the time
-      # between two scrapes would look like lag. A busy cluster writes thousands of
-      # revisions in a moment, so the lag must amount to half a minute of writes.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdRevisionLag
-        expr: >-
-          max by (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (
             max without (member) (last_over_time(etcd_monitor_member_revision[3m]))
             - ignoring (member) group_right () last_over_time(etcd_monitor_member_revision[3m])
-          )
-          > on (cluster) group_left ()
-          clamp_min(30 * max by (cluster) (deriv(etcd_monitor_member_revision[5m])), 1000)
+          ) > on («cluster:»«keep:, LABEL») group_left () clamp_min(30 * max by («cluster:»«keep:, LABEL») (deriv(etcd_monitor_member_revision[5m])), 1000)
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: revision_lag, type: cluster_health}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is falling behind.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
-            Serializable reads from it return stale data, and it cannot take over if another member fails.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanize }} revisions behind the other members. Serializable reads from it return stale data, and it cannot take over if another member fails.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was behind the others.'
+          command: etcdctl endpoint status --cluster -w table
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # etcd's own alarms, and members whose data differ.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-alarms
     rules:
-      # Every member reports all alarms in its status, so this works without a
-      # quorum and after restarts. It also covers alarms that future versions of
-      # etcd may add.
       - alert: EtcdAlarmActive
-        expr: >-
-          max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
-          or
-          min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
-          or
-          group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-          and on (cluster) etcd_monitor:unobserved
+        expr: |-
+          max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1 or min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0 or group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
-          summary: 'Alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}, raised for {{ if $labels.member }}{{ $labels.member }}{{ else }}all members{{ end }}.'
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           description: >-
-            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
-            of {{ $labels.cluster }}. etcd rejects writes until the cause is fixed and the alarm is disarmed.
+            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }} of {{ $labels.«cluster:» }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
+          command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Requires --collector.hash. Hashes are compared at the same revision on all
-      # members, and only rarely, so the alert is kept for a while.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDataInconsistent
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
-          or
-          group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-          and on (cluster) etcd_monitor:unobserved
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_hash_mismatch) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
         annotations:
-          summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
+          summary: 'The members of etcd cluster {{ $labels.«cluster:» }} hold different data.'
           description: >-
-            At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
-            a client reads depends on the member it is connected to.
+            At the same revision, members of {{ $labels.«cluster:» }} have different hashes of their keys and values. What a client reads depends on the member it is connected to.
+          resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} held different data.'
+          command: etcd-monitor ctl repair corrupt --dry-run
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # A revision never goes back. The exporter confirms that it did, and reports it for an hour.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-revision
     rules:
       - record: etcd_monitor:revision_mark
-        expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
-
-      # An exporter without stored history that restarts together with etcd has lost its
-      # mark, but Prometheus has not. The offset is longer than a scrape interval, so
-      # that of two exporters the one that was scraped earlier does not look like a fall.
-      # The mark is also lowered if it came from a member with other data.
+        expr: |-
+          max by («cluster:», cluster_id«keep:, LABEL») (etcd_monitor_cluster_revision_mark)
       - record: etcd_monitor:revision_fell
-        expr: >-
-          group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
-          unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
-
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m)) unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_data_differs[5m]) == 1
       - alert: EtcdRevisionWentBack
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
-          or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back) == 1 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:revision_fell[1h]))
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
         annotations:
-          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          summary: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
-            backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            Within the last hour, {{ $labels.«cluster:» }} returned a lower revision than before: it was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+          resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back, and the alert has expired without checking the clients.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberDataDiffers
-        expr: max by (cluster, member) (etcd_monitor_member_data_differs) == 1
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs) == 1
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} has other data than the rest.'
           description: >-
-            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
-            it has caught up with them. What a client reads depends on the member it is connected to.
+            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.«cluster:» }}, although it has caught up with them. What a client reads depends on the member it is connected to.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had other data than its peers.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
-  # reports a fall for 15 minutes. The range makes that an hour, also if it restarts.
-  # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-keys
     rules:
       - alert: EtcdKeysFell
-        expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
         labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
         annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply.'
           description: >-
-            {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
-            snapshot now: deleted keys stay in the history only until the next compaction.
+            {{ $labels.«cluster:» }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl snapshot save now.db
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Database sizes without scrape labels: forecasts need history that survives a new
-  # exporter instance.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-database
     rules:
       - record: etcd_monitor:db_size_bytes
-        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]))
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_size_bytes[3m]))
       - record: etcd_monitor:db_in_use_bytes
-        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[3m]))
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_in_use_bytes[3m]))
       - record: etcd_monitor:db_quota_bytes
-        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
       - record: etcd_monitor:revision
-        expr: max by (cluster) (last_over_time(etcd_monitor_member_revision[3m]))
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_revision[3m]))
       - record: etcd_monitor:compact_revision
-        expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
-
-      # etcd raises NOSPACE by the size of the whole file, not by the part in use.
-      # Without a quota the exporter reports +Inf, and the ratio is 0.
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_compact_revision[3m]))
       - alert: EtcdDatabaseNearQuota
-        expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"}
-          or
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
+        expr: |-
+          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"} or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > on («cluster:»«keep:, LABEL») group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"}) or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60 < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is close to its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:db_quota_ratio
+        expr: |-
+          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
       - alert: EtcdDatabaseNearQuota
-        expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
-          or
-          last_over_time(etcd_monitor:db_size_bytes[1d]) / on (cluster, member) last_over_time(etcd_monitor:db_quota_bytes[1d])
-          and on (cluster, member) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
-          and on (cluster) etcd_monitor:unobserved
+        expr: |-
+          etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"} or etcd_monitor:db_quota_ratio and on («cluster:», member«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="critical"} + 6 * 60 < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now.
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now.
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A limit in bytes, independent of the quota.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDatabaseNearQuota
-        expr: >-
-          etcd_monitor:db_size_bytes
-          > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
+        expr: |-
+          etcd_monitor:db_size_bytes > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_too_large, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is larger than the configured limit.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
-            configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
-            defragmentations take.
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} is {{ $value | humanize1024 }}B, above the configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and defragmentations take.
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was larger than the configured limit.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # From the last census that a backup job has pushed, while that is younger than two
-      # days: one resource alone takes half of the space that may be used before
-      # EtcdDatabaseNearQuota.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDatabaseResourceLarge
-        expr: >-
-          max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
-          / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes)
-          > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2)
-          and on (cluster)
-          time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
+        expr: |-
+          max by («cluster:», resource«keep:, LABEL») (etcd_monitor_census_resource_bytes{resource!="other"}) / on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (etcd_monitor:db_quota_bytes) > on («cluster:»«keep:, LABEL») group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2) and on («cluster:»«keep:, LABEL») time() - max by («cluster:»«keep:, LABEL») (etcd_monitor_census_timestamp_seconds) < 172800
         labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
         annotations:
-          summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
+          summary: 'The database of etcd cluster {{ $labels.«cluster:» }} is filled by {{ $labels.resource }}.'
           description: >-
-            In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
-            {{ $value | humanizePercentage }} of the database quota.
+            In the last backup of {{ $labels.«cluster:» }}, {{ $labels.resource }} and its old revisions took {{ $value | humanizePercentage }} of the database quota.
+          resolved: 'The database of etcd cluster {{ $labels.«cluster:» }} was filled by {{ $labels.resource }}.'
+          command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Extrapolates from the part of the database in use, which grows steadily
-      # where the file grows in steps. To ignore a cluster that was just filled, it
-      # needs three hours of history, 30 % of the quota in use, and the same trend
-      # within the last two hours. If data arrives in bursts further apart, only the
-      # alerts on the size fire.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDatabaseFillingUp
-        expr: >-
-          predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > on (cluster, member) etcd_monitor:db_quota_bytes
-          and on (cluster, member)
-          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) > on (cluster, member) etcd_monitor:db_quota_bytes
-          and on (cluster, member)
-          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_quota_bytes > 0.3
-          and on (cluster, member) last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+        expr: |-
+          predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) > on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > 0.3 and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h) unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
         for: 30m
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} will be full within a day.'
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} will be full within a day.'
           description: >-
-            At the growth rate of the last six hours, the data of {{ $labels.member }} in {{ $labels.cluster }} will
-            reach {{ $value | humanize1024 }}B within a day, more than its quota.
+            At the growth rate of the last six hours, the data of {{ $labels.member }} in {{ $labels.«cluster:» }} will reach {{ $value | humanize1024 }}B within a day, more than its quota.
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
+          command: etcd-monitor ctl census --live=30s
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The minimum applies to the space that a defragmentation would free, not to
-      # the space in use: a large, nearly empty file is exactly the case that
-      # matters.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDatabaseFragmented
-        expr: >-
-          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
-          and on (cluster, member)
-          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+        expr: |-
+          etcd_monitor:db_size_bytes - on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes > 209715200 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.5
         for: 30m
         labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
         annotations:
-          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
+          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is free space.'
           description: >-
-            Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
-            counts towards the quota until then.
+            Defragmenting {{ $labels.member }} in {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B, which counts towards the quota until then.
+          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Only for clusters that have been compacted before. Some are never compacted
-      # on purpose; for those, the alerts on the size are enough.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdCompactionStalled
-        expr: >-
-          etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
-          and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
-          and on (cluster) etcd_monitor:compact_revision > 0
+        expr: |-
+          etcd_monitor:revision - on («cluster:»«keep:, LABEL») (etcd_monitor:revision offset 2h) > 10000 and on («cluster:»«keep:, LABEL») changes(etcd_monitor:compact_revision[2h]) == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:compact_revision > 0
         for: 30m
         labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer being compacted.'
           description: >-
-            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
-            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            {{ $labels.«cluster:» }} added {{ $value | humanize }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not being compacted.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Certificates that endpoints present, and the exporter's own. The limits leave
-  # time first for automatic renewal, then for a person to step in.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-certificates
     rules:
       - alert: EtcdCertificateExpiring
-        expr: >-
-          min by (cluster, endpoint, file, subject) (label_replace(
+        expr: |-
+          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
-          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
-            It should have been renewed by now.
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}. It should have been renewed by now.
+          resolved: 'A certificate of etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdCertificateExpiring
-        expr: >-
-          min by (cluster, endpoint, file, subject) (label_replace(
+        expr: |-
+          min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
-          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
-            TLS connections fail with an expired certificate.
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}. TLS connections fail with an expired certificate.
+          resolved: 'A certificate of etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Only if the configuration says where the backups are. If two exporters disagree,
-  # the one that sees a newer backup is right: the other may look into a different
-  # directory.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-backups
     rules:
       - alert: EtcdSnapshotTooOld
-        expr: >-
-          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
-          > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+        expr: |-
+          time() - max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m])) > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
         for: 10m
         labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
         annotations:
-          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
+          summary: 'The last backup of etcd cluster {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }} old.'
           description: >-
-            The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
-            configuration allows. Whatever takes them has stopped, or fails.
+            The newest backup of {{ $labels.«cluster:» }} was taken {{ $value | humanizeDuration }} ago, longer than the configuration allows. Whatever takes them has stopped, or fails.
+          resolved: 'The last backup of etcd cluster {{ $labels.«cluster:» }} was too old.'
+          command: curl -sS $MONITOR/metrics | grep _snapshot
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # An hour leaves time for the first backup of a new cluster. A location that
-      # cannot be read counts as empty.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSnapshotNeverTaken
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
-          or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots[15m]) or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
         annotations:
-          summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
+          summary: 'No backup was found for etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+            The configured location for backups of {{ $labels.«cluster:» }} is empty or cannot be read.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had no known backup.'
+          command: etcd-monitor diagnose --config.file=monitor.yml --cluster=NAME
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Not every backup has to be tested, but one in seven. Without any backup
-      # since the last test, the two alerts above fire instead.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSnapshotUnproven
-        expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
-          or
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
-          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
-          or
-          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
-          > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
-          and on (cluster)
-          max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
-          > on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots[15m])) > 0 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m])) unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots_proven[15m]) or time() - max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m])) > on («cluster:»«keep:, LABEL») group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"} and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m])) > on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
         annotations:
-          summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
+          summary: 'No recent backup of etcd cluster {{ $labels.«cluster:» }} has been tested by restoring it.'
           description: >-
-            There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
+            There are backups of {{ $labels.«cluster:» }}, but none of the recent ones is known to have passed a test restore.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had no recent backup with a test restore.'
+          command: curl -sS $MONITOR/metrics | grep _snapshot
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Latency and availability as measured by the exporter's probes: about one read of
-  # each kind per second and member, plus writes if they are enabled. Probes run
-  # even when clients are idle, so there is always data.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
     rules:
-      # The histogram bucket that represents max_latency_seconds: the smallest bound
-      # that is not below it. Prometheus 2 writes whole numbers as 1, Prometheus 3
-      # as 1.0.
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
         labels: {le: "0.025"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
         labels: {le: "0.05"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
         labels: {le: "0.1"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
         labels: {le: "0.25"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
         labels: {le: "0.5"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
         labels: {le: "1"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
         labels: {le: "1.0"}
       - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"})
         labels: {le: "2.5"}
-
   - name: etcd-monitor-probes
     rules:
-      # From classic buckets, or from native histograms if Prometheus stores only
-      # those.
       - record: etcd_monitor:probe_latency_seconds:p99
-        expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m])))
-          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+        expr: |-
+          histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[5m]))) or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
-        expr: >-
-          sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
-          or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-      # The share of a native histogram below a bound needs a literal number, so each
-      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
-      # it would spoil the sums of the next six hours.
+        expr: |-
+          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_count[5m])) or sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
       - record: etcd_monitor:probes_slow:rate5m
-        expr: >-
-          etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
-            sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_duration_seconds_bucket[5m]) and on (cluster, le) etcd_monitor:latency_bound
+        expr: |-
+          etcd_monitor:probes_answered:rate5m - on («cluster:», member, op«keep:, LABEL») (
+            sum by («cluster:», member, op«keep:, LABEL») (
+              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              and on («cluster:», le«keep:, LABEL») etcd_monitor:latency_bound
             )
             or ((
-              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="1"}
-              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
-            ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+              histogram_fraction(0, 0.025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.025"}
+              or histogram_fraction(0, 0.05, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.05"}
+              or histogram_fraction(0, 0.1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.1"}
+              or histogram_fraction(0, 0.25, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.25"}
+              or histogram_fraction(0, 0.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.5"}
+              or histogram_fraction(0, 1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="1"}
+              or histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
+            ) >= 0) * on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m
             or etcd_monitor:probes_answered:rate5m == 0
           )
-      # Missing permissions or a wrong CA are problems of our configuration, not
-      # failures of etcd.
       - record: etcd_monitor:probes_failed:rate5m
-        expr: >-
-          sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
+        expr: |-
+          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_errors_total{
             reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
-          }[5m]))
-          or etcd_monitor:probes_answered:rate5m * 0
+          }[5m])) or etcd_monitor:probes_answered:rate5m * 0
       - record: etcd_monitor:probes:rate5m
-        expr: >-
-          (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
-          + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+        expr: |-
+          (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0) + on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_failed:rate5m
       - record: etcd_monitor:probes_bad:rate5m
-        expr: >-
-          (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
-          + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
-
-      # The share of probes that were slow or failed, for the median member: clients
-      # can switch to another member. One slow or dead member has its own alerts;
-      # once half of them are affected, the service is.
+        expr: |-
+          (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0) + on («cluster:», member, op«keep:, LABEL») (
+            etcd_monitor:probes_failed:rate5m
+            unless on («cluster:», member«keep:, LABEL») (
+              min_over_time(etcd_monitor_member_up[8m]) == 0
+              and on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+            )
+            or etcd_monitor:probes_failed:rate5m * 0
+          )
       - record: etcd_monitor:probes_bad:ratio5m
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5, etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
       - record: etcd_monitor:probes_bad:ratio30m
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
       - record: etcd_monitor:probes_bad:ratio1h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
       - record: etcd_monitor:probes_bad:ratio6h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
-
-      # Per member, to tell one slow member from a slow cluster. A 99th percentile
-      # of ten samples means nothing, so this needs 30 samples in five minutes.
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - alert: EtcdProbeLatencyHigh
-        expr: >-
-          etcd_monitor:probe_latency_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
-          and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        expr: |-
+          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
           description: >-
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }}
-            is
-            {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizeDuration }}{{ end }}.
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
-      # the allowed failure rate, the error budget is gone in two days; at 6 times,
-      # in five. The short window ends the alert soon after the problem does. The
-      # last condition skips clusters without enough history.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLatencySLOBurn
-        expr: >-
-          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
-          and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
-          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
-          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+        expr: |-
+          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is burning its latency error budget fast ({{ $labels.op }}).'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is slow or fails for many requests ({{ $labels.op }}).'
           description: >-
-            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.«cluster:» }} were slow or failed.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLatencySLOBurn
-        expr: >-
-          etcd_monitor:probes_bad:ratio6h > 6 * 0.001
-          and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
-          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
-          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
+        expr: |-
+          etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on («cluster:», op«keep:, LABEL») (
+            etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
+            and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+          )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is burning its latency error budget ({{ $labels.op }}).'
+          summary: 'Over hours, etcd cluster {{ $labels.«cluster:» }} has been slow or failed too often ({{ $labels.op }}).'
           description: >-
-            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.«cluster:» }} were slow or failed.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # The following groups use the digest: the members' own metrics, as passed on by
-  # the exporter. With --no-collector.digest these rules stay silent;
-  # etcd-native.rules.yml has the same alerts for members that Prometheus scrapes
-  # directly.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-disk
     rules:
-      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
-      # interval, 0.5 s half the election timeout. An idle member has too few
-      # samples for a percentile. Only histogram_count() could count those of a native
-      # histogram, and vmalert does not start with that function. Proposals stand in
-      # for them, as they are what causes syncs and commits.
       - record: etcd_monitor:wal_fsync_seconds:p99
-        expr: >-
+        expr: |-
           (
-            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
-          )
-          unless on (cluster, member) (
-            max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+            histogram_quantile(0.99, sum by («cluster:», member, le«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
+          ) unless on («cluster:», member«keep:, LABEL») (
+            max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+            or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
       - record: etcd_monitor:backend_commit_seconds:p99
-        expr: >-
+        expr: |-
           (
-            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
-          )
-          unless on (cluster, member) (
-            max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+            histogram_quantile(0.99, sum by («cluster:», member, le«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
+          ) unless on («cluster:», member«keep:, LABEL») (
+            max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+            or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
-
       - alert: EtcdWALFsyncSlow
-        expr: >-
-          etcd_monitor:wal_fsync_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+        expr: |-
+          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
         for: 10m
         labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow.'
+          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+          resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdWALFsyncSlow
-        expr: >-
-          etcd_monitor:wal_fsync_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+        expr: |-
+          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
         for: 5m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
+          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes.
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes.
+          resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Three stalls in an hour. increase() extrapolates, by much while a series is
-      # young; `for` outlasts that.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberStalling
-        expr: max by (cluster, member) (sum without (cause) (increase(etcd_monitor_member_stalls_total[1h]))) > 2.5
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (sum without (cause) (
+            last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
+            or label_replace(
+              changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+            , "across", "restarts", "", "")
+          )) >= 3
         for: 5m
         labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} stalls repeatedly.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
-            the last hour. Each stall can expire leases and cause an election.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} stood still for seconds, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A defragmentation counts as one long commit.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdBackendCommitSlow
-        expr: >-
-          etcd_monitor:backend_commit_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        expr: |-
+          etcd_monitor:backend_commit_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
         for: 10m
         labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
         annotations:
-          summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+          summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
-            {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
+          resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Members probe their peers even without traffic. For a removed peer the
-      # quantile is NaN, which never exceeds the limit. One probe that hung for an
-      # hour disappears from the member's moving average (each probe weighs an
-      # eighth, one every 4 s) within four minutes and from the 5m range five
-      # minutes later, so a `for` of ten minutes ignores it.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdPeerRoundTripSlow
-        expr: >-
+        expr: |-
           (
-            histogram_quantile(0.99, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+            histogram_quantile(0.99, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
           ) > 0.15
         for: 10m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
         annotations:
-          summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
+          summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.«cluster:» }} is slow.'
           description: >-
-            The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }}
-            is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than
-            a round trip.
+            The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+          resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Expected, and never sent to anyone: Alertmanager uses it to mute other
-      # alerts for the same member.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDefragRunning
-        expr: max by (cluster, member) (etcd_monitor_member_defrag_inflight) == 1
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_defrag_inflight) == 1
         labels: {severity: none, origin: exporter, kind: defrag_running, type: disk_usage}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is being defragmented.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} does not respond until its defragmentation is finished.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} does not respond until its defragmentation is finished.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-raft
     rules:
-      # The minimum within the window: a spike does not count, and a missed scrape
-      # does not restart `for`.
       - alert: EtcdProposalsPending
-        expr: >-
-          max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))
-          > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (min_over_time(etcd_monitor_member_proposals_pending[3m])) > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_pending_proposals"}
         for: 2m
         labels: {severity: warning, origin: exporter, kind: proposals_pending, type: proposal_queue}
         annotations:
-          summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
-            for minutes. The leader's disk cannot keep up with the write load, or there is no quorum.
+            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.«cluster:» }} for minutes. The leader's disk cannot keep up with the write load, or there is no quorum.
+          resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
-      # stays silent for as long as they are still within the window.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdProposalsFailing
-        expr: >-
-          max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
-          and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1 unless on («cluster:»«keep:, LABEL») changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
         annotations:
-          summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
+          summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
-            minutes, although the cluster has a quorum.
+            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.«cluster:» }} failed within five minutes, although the cluster has a quorum.
+          resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Both values come from one response of one process, so they are consistent.
-      # At a backlog of 5000, etcd itself rejects proposals.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdApplyLag
-        expr: >-
-          max by (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (
             last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
           ) > 1000
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: apply_lag, type: proposal_queue}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} cannot apply writes fast enough.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
-            that it has not applied. At 5000 etcd rejects further proposals.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | humanize }} committed entries that it has not applied. At 5000 etcd rejects further proposals.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} did not apply writes fast enough.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # etcd counts an apply as slow if it takes more than 100 ms.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSlowApplies
-        expr: max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
         for: 10m
         labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow to apply requests.'
           description: >-
-            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
-            than 100ms to apply. Large range requests and transactions are the usual cause; the member's log shows them.
+            On {{ $labels.member }} of {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply. Large range requests and transactions are the usual cause; the member's log shows them.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Requests of real clients: unary calls of etcd's own services. Streams are left
-  # out, because a watch or lease stream that a client closes ends with an error
-  # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
-  # etcd's failures.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-requests
     rules:
       - record: etcd_monitor:grpc_requests:rate5m
-        expr: >-
-          sum by (cluster) (max by (cluster, member, service, method, code) (
+        expr: |-
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
             rate(etcd_monitor_member_grpc_requests_total{
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
             }[5m])
@@ -1271,8 +1024,8 @@ groups:
             }[5m]), "service", "$1", "exported_service", "(.+)")
           ))
       - record: etcd_monitor:grpc_errors:rate5m
-        expr: >-
-          sum by (cluster) (max by (cluster, member, service, method, code) (
+        expr: |-
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
             rate(etcd_monitor_member_grpc_requests_total{
               service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
@@ -1281,241 +1034,223 @@ groups:
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "service", "$1", "exported_service", "(.+)")
-          ))
-          or etcd_monitor:grpc_requests:rate5m * 0
+          )) or etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m
-        expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
+        expr: |-
+          etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
       - record: etcd_monitor:grpc_errors:ratio30m
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
+        expr: |-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
       - record: etcd_monitor:grpc_errors:ratio1h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
+        expr: |-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
       - record: etcd_monitor:grpc_errors:ratio2h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
+        expr: |-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
       - record: etcd_monitor:grpc_errors:ratio6h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
+        expr: |-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
       - record: etcd_monitor:grpc_errors:ratio1d
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
-
-      # With hardly any traffic the ratio is noise, so this needs more than one
-      # request per second.
+        expr: |-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
       - alert: EtcdGRPCErrorBudgetBurn
-        expr: >-
-          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
-          and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
-          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
-          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+        expr: |-
+          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
+          summary: 'Requests to etcd cluster {{ $labels.«cluster:» }} are failing: the error budget is burning fast.'
           description: >-
-            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %.
+            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 %.
+          resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The configured limit, independent of the objective.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdGRPCErrorBudgetBurn
-        expr: >-
-          etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
-          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+        expr: |-
+          etcd_monitor:grpc_errors:ratio5m > on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_error_ratio"} and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1
         for: 5m
         labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
+          summary: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
-            failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_error_ratio\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
+          resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdGRPCErrorsSlowBurn
-        expr: >-
+        expr: |-
           (
             etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
+            and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
             or
             etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
+            and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
+          ) and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on («cluster:»«keep:, LABEL») (
+            etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
+            and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
           )
-          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
-          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
         annotations:
-          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          summary: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} have failed: the error budget is burning.'
           description: >-
-            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %.
+            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 %.
+          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.«cluster:» }} failed.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Resources that a member uses, and clients that use up too many.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-resources
     rules:
       - record: etcd_monitor:watchers
-        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
-
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_watchers[3m]))
       - alert: EtcdFileDescriptorsNearLimit
-        expr: >-
-          max by (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (
             last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
           ) > 0.8
         for: 10m
         labels: {severity: warning, origin: exporter, kind: file_descriptors_near_limit, type: resource}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is running out of file descriptors.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
-            descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was running out of file descriptors.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Silent unless --threshold.memory-bytes is set.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemoryHigh
-        expr: >-
-          max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m]))
-          > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_resident_memory_bytes[3m])) > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="memory_bytes"}
         for: 10m
         labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} uses too much memory.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} uses too much memory.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
-            configured limit. This includes the database, which is memory-mapped.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} uses {{ $value | humanize1024 }}B of memory, above the configured limit. This includes the database, which is memory-mapped.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} used too much memory.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Silent for builds of etcd that do not report how many CPUs they may use.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdCPUHigh
-        expr: >-
-          max by (cluster, member) (
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (
             rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
           ) > 0.9
         for: 15m
         labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is short of CPU.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
-            to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} uses {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSlowWatchers
-        expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
         for: 5m
         labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
         annotations:
-          summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
-            memory.
+            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.«cluster:» }} have been behind for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
+          resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} did not keep up.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Both many and twice as many as a day ago: a cluster that is simply large is
-      # not a leak.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdWatcherExplosion
-        expr: >-
-          etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
-          and on (cluster, member)
-          etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d)
+        expr: |-
+          etcd_monitor:watchers > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="watchers"} and on («cluster:», member«keep:, LABEL») etcd_monitor:watchers > on («cluster:», member«keep:, LABEL») 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d) unless on («cluster:»«keep:, LABEL») sum by («cluster:»«keep:, LABEL») (etcd_monitor:watchers) < 1.1 * sum by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:watchers[10m] offset 1d))
         for: 15m
         labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
         annotations:
-          summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} has doubled within a day.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
-            as a day ago. Either a client leaks watchers, or many clients have reconnected to this member.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has {{ $value | humanize }} watchers, more than twice as many as a day ago. Either a client leaks watchers, or there are many new clients.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had many more watchers than a day before.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Leases granted minus leases revoked since the member started; an expired
-      # lease counts as revoked. Leases from before the start are missing, so the
-      # member that has been up longest is the most accurate.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLeaseExplosion
-        expr: >-
-          max by (cluster) (
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (
             last_over_time(etcd_monitor_member_leases_granted_total[3m])
             - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
-          )
-          > on (cluster) etcd_monitor:threshold{name="leases"}
+          ) > on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="leases"}
         for: 15m
         labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has too many leases.'
           description: >-
-            {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
-            every one of them, and a new leader has to take them all over.
+            {{ $labels.«cluster:» }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint every one of them, and a new leader has to take them all over.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcdctl lease list | head -1
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
-  # honor_labels. Their label `type` names the benchmark. It is renamed to
-  # `benchmark` here, because `type` is the category of an alert.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-benchmark
     rules:
-      # A result expires after twice the expected interval between runs, or after a
-      # day if no interval is known.
       - record: etcd_monitor:benchmark_age_limit_seconds
-        expr: >-
-          2 * (max by (cluster, benchmark) (
+        expr: |-
+          2 * (max by («cluster:», benchmark«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
           ) > 0)
       - record: etcd_monitor:benchmark_age_seconds
-        expr: >-
-          time() - max by (cluster, benchmark) (
+        expr: |-
+          time() - max by («cluster:», benchmark«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
-
-      # Uses the last successful run, as long as it has not expired. After a failed
-      # run, the Pushgateway still has the figures of the run before, and
-      # last_run_success is 0.
       - alert: EtcdBenchmarkSLOViolated
-        expr: >-
-          max by (cluster, benchmark, slo) (
+        expr: |-
+          max by («cluster:», benchmark, slo«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-          ) == 0
-          and on (cluster, benchmark) (
-            max by (cluster, benchmark) (
+          ) == 0 and on («cluster:», benchmark«keep:, LABEL») (
+            max by («cluster:», benchmark«keep:, LABEL») (
               label_replace(etcd_monitor_benchmark_last_run_success, "benchmark", "$1", "type", "(.*)")
             ) == 1
-          )
-          and on (cluster, benchmark) (
+          ) and on («cluster:», benchmark«keep:, LABEL») (
             etcd_monitor:benchmark_age_seconds
-            < on (cluster, benchmark) (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
+            < on («cluster:», benchmark«keep:, LABEL») (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
           )
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} missed its objective {{ $labels.slo }}.'
           description: >-
-            The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
-            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
-            the target is {{ .Value | humanize }}{{ end }}.
+            The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.«cluster:» }} missed the objective {{ $labels.slo }}{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo | query }}; the target is {{ .Value | humanize }}{{ end }}.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} missed its objective {{ $labels.slo }}.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Only for benchmarks that run at a known interval. This compares two clocks, which
-      # matters only for runs minutes apart.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdBenchmarkStale
-        expr: etcd_monitor:benchmark_age_seconds > on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+        expr: |-
+          etcd_monitor:benchmark_age_seconds > on («cluster:», benchmark«keep:, LABEL») etcd_monitor:benchmark_age_limit_seconds
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
           description: >-
-            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
-            more than twice its interval. A drop in performance would go unnoticed.
+            The benchmark {{ $labels.benchmark }} of {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration }} ago, more than twice its interval. A drop in performance would go unnoticed.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} was overdue.'
+          command: kubectl get cronjobs,jobs -A | grep benchmark
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # From the Pushgateway's own metrics: it records when it last rejected a push.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdBenchmarkPushFailing
-        expr: >-
-          max by (cluster, benchmark) (
+        expr: |-
+          max by («cluster:», benchmark«keep:, LABEL») (
             label_replace(
               push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
               "benchmark", "$1", "type", "(.*)"
@@ -1524,277 +1259,357 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
         annotations:
-          summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
-            {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
+            The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of {{ $labels.«cluster:» }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
+          resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }}.'
+          command: curl -s http://pushgateway:9091/metrics | grep -E '^push_(failure_)?time_seconds'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Whether monitoring itself works.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
   - name: etcd-monitor-itself
     rules:
-      # The clusters that each exporter monitors. While an exporter is down, its entries
-      # are carried over from the previous evaluation, however long that lasts.
       - record: etcd_monitor:exporter_cluster
-        expr: >-
-          group by (cluster, job, instance) (etcd_monitor_cluster_up)
-          or etcd_monitor:exporter_cluster and on (job, instance) up == 0
-
-      # Clusters that are not monitored because their exporters are down or gone.
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up) or etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0
+      - record: etcd_monitor:exporter_lost
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0
+            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+          )
       - record: etcd_monitor:unobserved
-        expr: >-
-          group by (cluster) (
-            etcd_monitor:exporter_cluster and on (job, instance) up == 0
-            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
-          )
-          unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-
-      # One alert for each cluster of each exporter that does not respond. It fires with
-      # the first failed scrape, stays for a while after the last, and is never sent to
-      # anyone. It only mutes alerts about members that are scraped through the exporter,
-      # since those look down too. The second part is for exporters that are gone from
-      # service discovery, if none is left.
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
       - alert: EtcdMonitorDown
-        expr: >-
-          group by (cluster, job, instance) (
-            etcd_monitor:exporter_cluster and on (job, instance) up == 0
-            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
-          )
+        expr: |-
+          etcd_monitor:exporter_lost
         keep_firing_for: 5m
         labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'An etcd-monitor of etcd cluster {{ $labels.cluster }} does not respond.'
+          summary: 'An etcd-monitor of etcd cluster {{ $labels.«cluster:» }} does not respond.'
           description: >-
-            Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.cluster }}. Alerts about members that are
-            scraped through it are muted.
+            Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.«cluster:» }}. Alerts about members that are scraped through it are muted.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
-
-      # Exporters that are down while others still monitor each of their clusters,
-      # for example when one of three control-plane nodes is down. No fault can go
-      # unnoticed, so nobody needs to be paged.
+          status_url: /
       - record: etcd_monitor:exporter_replaced
-        expr: >-
-          group by (job, instance) (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
-          unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
-
-      # Covers any target that has exported etcd_monitor_build_info within the last
-      # day, or monitored a cluster before, whatever its job is called.
-      # max by (job, instance) gives one alert per
-      # exporter, not one per series. If no such target is left at all, absent()
-      # takes over.
+        expr: |-
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0) unless on (job, instance«target:, LABEL») (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
       - alert: EtcdMonitorDown
-        expr: >-
-          max by (job, instance) (
+        expr: |-
+          max by (job, instance«keep:, LABEL») (
             up == 0
-            and on (job, instance) (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
-          )
-          unless on (job, instance) etcd_monitor:exporter_replaced
-          or on () absent(etcd_monitor_build_info)
+            and on (job, instance«target:, LABEL») (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
+          ) unless on (job, instance«target:, LABEL») etcd_monitor:exporter_replaced or on () absent(etcd_monitor_build_info)
         for: 5m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down.'
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}, so nothing monitors etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           description: >-
-            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
-            this exporter monitors could fail without an
-            alert{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}. Not monitored now:
-            {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
-            and others, {{ len . }} in total{{ end }}{{ end }}.
+            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only this exporter monitors could fail without an alert{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}. Not monitored now: {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.«cluster:» }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and others, {{ len . }} in total{{ end }}{{ end }}.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}, so nothing monitored etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          command: curl -sS $MONITOR/-/healthy
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
-
+          status_url: /
       - alert: EtcdMonitorDown
-        expr: etcd_monitor:exporter_replaced
+        expr: |-
+          etcd_monitor:exporter_replaced
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} is down, but others still monitor its clusters.'
           description: >-
-            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
-            monitored by another etcd-monitor.
+            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still monitored by another etcd-monitor.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
+          command: curl -sS $MONITOR/-/healthy
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
-
-      # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
-      # a healthy cluster hides that another has failed, and no rule can undo that.
+          status_url: /
       - alert: EtcdMonitorLabelsReplaced
-        expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up{exported_«cluster:»!=""}[3m]))
         for: 10m
         labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
         annotations:
-          summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.cluster }}.'
+          summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
-            the target. If it monitors several clusters, one that works hides the failure of another.
+            Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of the target. If it monitors several clusters, one that works hides the failure of another.
+          resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor check prometheus URL
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The old configuration stays in use until a restart, which then fails.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorConfigRejected
-        expr: min by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m])) == 0
+        expr: |-
+          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_config_last_reload_successful[3m])) == 0
         for: 5m
         labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
           description: >-
-            The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
-            until etcd-monitor is restarted, which then fails.
+            The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use until etcd-monitor is restarted, which then fails.
+          resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
+          command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
           dashboard_url: /d/etcd-monitor-cluster
-
+          status_url: /
       - alert: EtcdMonitorScrapeErrors
-        expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
+        expr: |-
+          min by («cluster:», collector«keep:, LABEL») (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
         annotations:
-          summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.cluster }}.'
+          summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
-            fire.
+            The collector {{ $labels.collector }} fails for {{ $labels.«cluster:» }}. Alerts that need its metrics cannot fire.
+          resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.«cluster:» }}.'
+          command: curl -s $MONITOR/metrics | grep -E 'quorum_unknown|collector_success.* 0|digest_error|rpc_permitted.* 0|member_unreachable'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Without this, an exporter that is not allowed to log in would say nothing
-      # about the quorum. A cluster that does not respond at all has its own alert.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorScrapeErrors
-        expr: >-
-          max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1
-          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
+        expr: |-
+          max by («cluster:», reason«keep:, LABEL») (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[2m])
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: quorum_unknown, type: monitoring}
         annotations:
-          summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
+          summary: 'It is unknown whether etcd cluster {{ $labels.«cluster:» }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
-            the cluster loses its quorum, EtcdQuorumLost will not fire.
+            Members of {{ $labels.«cluster:» }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire.
+          resolved: 'It was unknown whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Half of the alerts depend on the members' own metrics. Those of a member
-      # that is down do not matter. Behind a load balancer a different member may
-      # respond, which is not an error.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorScrapeErrors
-        expr: >-
-          max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1
-          unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
+        expr: |-
+          max by («cluster:», member, reason«keep:, LABEL») (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_up[2m])) == 0
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
         annotations:
-          summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} ({{ $labels.reason }}).'
           description: >-
-            The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
-            memory and file descriptors cannot fire.
+            The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers, memory and file descriptors cannot fire.
+          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorScrapeSlow
-        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
         for: 15m
         labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
         annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          summary: 'Checking etcd cluster {{ $labels.«cluster:» }} takes {{ $value | humanizeDuration }}.'
           description: >-
-            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
-            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
-            alerts are delayed by as much.
+            For at least 15 minutes, every round of checks of {{ $labels.«cluster:» }} has taken {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.«cluster:» }} were slow.'
+          command: curl -s $MONITOR/metrics | grep -E 'scrape_duration_seconds|member_(rtt_seconds|unreachable)'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # History that outlives the exporter. The series are there only where it is
-      # written to a database.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorStorageFailing
-        expr: min by (job, instance) (last_over_time(etcd_monitor_storage_up[3m])) == 0
+        expr: |-
+          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_up[3m])) == 0
         for: 10m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
           description: >-
-            For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
-            database has failed. History waits in memory; when that is full, the oldest is lost.
+            For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its database has failed. History waits in memory; when that is full, the oldest is lost.
+          resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
+          command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
           dashboard_url: /d/etcd-monitor-cluster
-
+          status_url: /
       - alert: EtcdMonitorStorageDropping
-        expr: sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+        expr: |-
+          sum by (job, instance«keep:, LABEL») (max by (job, instance, kind«keep:, LABEL») (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
         labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
           description: >-
-            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ $value | humanize }} rows of history in
-            the last 15 minutes: its database takes them too slowly, or not at all.
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ $value | humanize }} rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
+          resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
+          command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
           dashboard_url: /d/etcd-monitor-cluster
-
-      # 512 MiB last for a day or more, even with a hundred clusters.
+          status_url: /
       - alert: EtcdMonitorStorageNearlyFull
-        expr: min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+        expr: |-
+          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
         for: 10m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
         annotations:
           summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
           description: >-
-            Only {{ $value | humanize1024 }}B are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
-            its history. Once the disk is full, no more history is stored.
+            Only {{ $value | humanize1024 }}B are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps its history. Once the disk is full, no more history is stored.
+          resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+          command: df -h /var/lib/etcd-monitor
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
           dashboard_url: /d/etcd-monitor-cluster
-
-      # A remediation policy whose conditions hold, and against which nothing speaks.
-      # The series are there only if remediation is on.
+          status_url: /
       - alert: EtcdRemedyProposed
-        expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
+        expr: |-
+          max by («cluster:», policy«keep:, LABEL») (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
         annotations:
-          summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.cluster }}.'
+          summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
-            the steps, and the command that carries them out.
+            The conditions of the policy {{ $labels.policy }} hold for {{ $labels.«cluster:» }}. The page of the cluster shows the steps, and the command that carries them out.
+          resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.«cluster:» }}.'
+          command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The policy tries again after a pause, but not for ever.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdRemedyFailed
-        expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
+        expr: |-
+          max by («cluster:», policy«keep:, LABEL») (etcd_monitor_remedy_failed) == 1
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
         annotations:
-          summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
+          summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
-            shows why.
+            The last remedy of the policy {{ $labels.policy }} for {{ $labels.«cluster:» }} has failed. The page of the cluster shows why.
+          resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.«cluster:» }}.'
+          command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The exporter has waited for 15 minutes already.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdLockLeftBehind
-        expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_operation_lock_left_behind) == 1
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
         annotations:
-          summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+          summary: 'An operation has held the lock of etcd cluster {{ $labels.«cluster:» }} for more than 15 minutes.'
           description: >-
-            No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
-            lock, and the command that releases it if that process has crashed.
+            No other operation or remedy can start on {{ $labels.«cluster:» }}. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
+          resolved: 'An operation held the lock of etcd cluster {{ $labels.«cluster:» }} for too long.'
+          command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
-      # Alertmanager or the connection between them is broken.
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdMonitorWatchdog
-        expr: vector(1)
+        expr: |-
+          vector(1)
         labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
         annotations:
           summary: 'The alerting pipeline of etcd-monitor works.'
           description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-            no longer delivers alerts.
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager no longer delivers alerts.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
           dashboard_url: /d/etcd-monitor-cluster
+          status_url: /
+  - name: etcd-monitor-input
+    rules:
+      - record: etcd_monitor:metrics_missing
+        expr: |-
+          group by («cluster:», job, instance, missing«keep:, LABEL») (
+            label_replace(
+              etcd_monitor_cluster_up
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_scrape_collector_success
+            , "missing", "etcd_monitor_scrape_collector_success", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="quorum"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
+            , "missing", "etcd_monitor_cluster_up", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="leader"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_leader_changes_total
+            , "missing", "etcd_monitor_cluster_leader_changes_total", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="members"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_up
+            , "missing", "etcd_monitor_member_up", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="alarms"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_alarm_active
+            , "missing", "etcd_monitor_member_alarm_active", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="database"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_db_size_bytes
+            , "missing", "etcd_monitor_member_db_size_bytes", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="raft"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_revision
+            , "missing", "etcd_monitor_member_revision", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="probes"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») (
+                etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_probe_duration_seconds
+                or etcd_monitor_probe_errors_total > 0 unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_probes_answered_total
+              )
+            , "missing", "etcd_monitor_probe_duration_seconds_bucket", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="digest"} == 1
+              unless on («cluster:», job, instance«keep:, LABEL») (
+                etcd_monitor_member_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_member_wal_fsync_duration_seconds
+                or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
+              )
+            , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
+          ) and on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m) unless on («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+            or max by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_member_up) == 0
+            or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+      - alert: EtcdMetricsMissing
+        expr: |-
+          group by («cluster:», missing«keep:, LABEL») (last_over_time(etcd_monitor:metrics_missing[5m]))
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Some alerts for etcd cluster {{ $labels.«cluster:» }} cannot fire, because metrics are missing.'
+          description: >-
+            Prometheus has no {{ $labels.missing }} for {{ $labels.«cluster:» }}, although its collector is on. A filter probably drops it, with the rest of its family.
+          resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} lacked the metric {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus URL
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+      - alert: EtcdMonitorNeverUp
+        expr: |-
+          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor.*", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance«target:, LABEL») ALERTS{alertname="EtcdMonitorDown"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          description: >-
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is known. Clusters that only this exporter monitors could fail without an alert.
+          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+          command: etcd-monitor check prometheus URL
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-cluster
+          status_url: /
+  - name: etcd-monitor-causes
+    rules:
+      - alert: EtcdFaultKnown
+        expr: |-
+          group by («cluster:», member, kind, alarm, fault_severity«keep:, LABEL») (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: exporter, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.«cluster:» }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /

@@ -40,7 +40,7 @@ etcd is monitored through the metrics of the API server, with a quota of {{ incl
 {{ if include "etcd-monitor.operator" . }}
 Your Prometheus must scrape the API server. Check that it works: after a minute, this query returns the fraction of the quota that is used.
 
-  etcd_apiserver:db_size_bytes / on (cluster) group_left etcd_apiserver:quota_bytes
+  etcd_apiserver:db_size_bytes / ignoring (storage) group_left etcd_apiserver:quota_bytes
 {{- else }}
 There are no alerts yet, and the dashboard is empty, until your Prometheus loads the output of:
 
