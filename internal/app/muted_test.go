@@ -124,3 +124,22 @@ func TestMutedEnd(t *testing.T) {
 	am.Post(alerts[0])
 	etcdtest.Eventually(t, 30*time.Second, "a new alert", func() bool { return len(hears.alerts.Changes()) == 3 })
 }
+
+// EtcdFaultKnown repeats another alert, and outlasts it. Listed, it would double each fault.
+func TestShadowOfAnAlertIsNotListed(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "alertmanager.yml")
+	write(t, file, "{route: {receiver: nobody}, receivers: [{name: nobody}]}")
+	am := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), file)
+	am.Post(alerttest.Alert{Labels: map[string]string{"alertname": "EtcdMemberDown", "origin": "exporter"}},
+		alerttest.Alert{Labels: map[string]string{"alertname": "EtcdFaultKnown", "origin": "exporter", "fault_severity": "warning"}})
+	a := newApp(t, func(o *Options) {
+		o.Alertmanagers, o.Watch = []string{am.URL}, fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour}
+	})
+
+	etcdtest.Eventually(t, 30*time.Second, "only the alert itself", func() bool {
+		w := httptest.NewRecorder()
+		a.server.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/alerts", http.NoBody))
+		return strings.Contains(w.Body.String(), "EtcdMemberDown") && !strings.Contains(w.Body.String(), "EtcdFaultKnown")
+	})
+}
