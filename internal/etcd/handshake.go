@@ -19,8 +19,9 @@ import (
 
 const (
 	// alertWait is how long to wait for a TLS alert that the server may have
-	// sent, once our own write has failed.
-	alertWait = 50 * time.Millisecond
+	// sent, once our own write has failed. On a broken connection, the read returns at once. But
+	// the time also runs while we wait for a processor, and Go reads nothing after a deadline.
+	alertWait = time.Second
 	// probeTimeout bounds the check whether a port speaks the other scheme.
 	probeTimeout = 500 * time.Millisecond
 )
