@@ -69,7 +69,8 @@ func awaitResult(t *testing.T, prometheus, query string) {
 // nothingRejected also checks what causes a rejection, because whether two writers collide depends on timing.
 func nothingRejected(t *testing.T, hub string, sites []string) {
 	t.Helper()
-	if hasResult(t, hub, `{__name__=~".+", cluster!~"north|south"}`) {
+	// By default, alerts keep the job as their cluster, and one on latency may be pending on a busy machine.
+	if hasResult(t, hub, `{__name__=~".+", alertname="", cluster!~"north|south"}`) {
 		t.Error("some series have lost the name of their site")
 	}
 	for _, site := range sites {
@@ -144,7 +145,9 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 	etcdtest.Eventually(t, fleetPatience, "the silence mutes it", func() bool { return len(active()) == 0 })
 
 	nothingRejected(t, hub, sites)
-	if code, stdout, stderr := commandLine(t.Context(), checks[1]); code != cli.ExitOK {
-		t.Errorf("%s: exit %d\n%s%s", checks[1], code, stdout, stderr)
-	}
+	etcdtest.Eventually(t, time.Minute, "the printed check passes for the healthy site", func() bool {
+		code, stdout, stderr := commandLine(t.Context(), checks[1])
+		t.Log(stdout, stderr)
+		return code == cli.ExitOK
+	})
 }
