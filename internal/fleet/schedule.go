@@ -124,7 +124,7 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 	m.readings.retain(m.labels.all())
 	m.metricsWereRead()
 	if len(digests) == 0 {
-		interval = min(interval, time.Second) // no member has answered yet
+		return time.Until(began.Add(min(interval, time.Second))) // no member has answered yet
 	}
 	return time.Until(began.Add(interval))
 }
