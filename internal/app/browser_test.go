@@ -133,9 +133,11 @@ func (b *browser) await(selector, says string) time.Duration {
 		}
 	}()
 
+	// The top of a page can show while the rest, which the caller looks at next, is still loading.
+	script := "document.readyState === 'loading' ? '' : " + textOf(selector)
 	etcdtest.Eventually(b.t, time.Minute, selector+" to say "+says, func() bool {
 		var err error
-		text, err = chromedp.Run(b.ctx, chromedp.Evaluate[string](textOf(selector), chromedp.EvalAwaitPromise))
+		text, err = chromedp.Run(b.ctx, chromedp.Evaluate[string](script, chromedp.EvalAwaitPromise))
 		found = err == nil && strings.Contains("\n"+text, says) // a script fails while the browser goes to another page
 		return found
 	})
