@@ -16,7 +16,7 @@ func TestRenderRules(t *testing.T) {
 		{args: []string{"render", "rules"}, stdout: "- alert: EtcdQuorumLost\n"},
 		{args: []string{"render", "rules", "native"}, stdout: "- alert: EtcdServerQuorumLost\n"},
 		{args: []string{"render", "rules", "apiserver", "--quota=8GiB"}, stdout: " vector(8589934592)\n"},
-		{args: []string{"render", "prometheusrule", "apiserver", "--quota=prod=2GiB"}, stdout: ` label_replace(vector(2147483648), "cluster", "prod", "", "")`},
+		{args: []string{"render", "prometheusrule", "apiserver", "--quota=prod=2GiB"}, stdout: ` label_replace(vector(2147483648), "name", "prod", "", "")`},
 		{args: []string{"render", "rules", "apiserver"}, code: 2, stderr: "--quota is required"},
 		{args: []string{"render", "rules", "apiserver", "--quota=8GB"}, code: 2, stderr: `--quota: "8GB" is not a size`},
 		{args: []string{"render", "rules", "--quota=8GiB"}, code: 2, stderr: "only for the rule set apiserver"},
