@@ -63,7 +63,9 @@ var readDirectly = map[string]string{
 	"diagnose": "cluster format hash duration " + judged, "top": judged,
 	"explain": "format", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
-	"benchmark disk": "force", "render all": "out secrets-dir quota",
+	"benchmark disk": "force",
+	// The limits go to the native rules as a whole, and a test of those tries each.
+	"render all": "out secrets-dir quota native-limit.*",
 }
 
 // arguments has what commands need to get as far as their warnings, and no further.
