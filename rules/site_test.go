@@ -96,17 +96,22 @@ func inTwoSites(t *testing.T, pattern string) {
 // twice gives each series of a test file to two sites. The API server's own label, as in etcd-0, stays.
 func twice(tests string) string {
 	cluster, theirs := regexp.MustCompile(`\b(exported_)?cluster="[^"]*"`), regexp.MustCompile(`"etcd-\d"`)
+	series := regexp.MustCompile(`(\{series: '[\w:]+\{)`)
+
 	var lines []string
 	for line := range strings.Lines(tests) {
-		if labelled.MatchString(line) {
+		if series.MatchString(line) {
 			line = cluster.ReplaceAllStringFunc(line, func(label string) string {
 				if theirs.MatchString(label) && strings.Contains(line, "apiserver_") {
 					return label
 				}
 				return strings.Replace(label, "cluster", "etcd", 1)
 			})
-			lines = append(lines, labelled.ReplaceAllString(line, `${1}site="north",`))
-			line = labelled.ReplaceAllString(line, `${1}site="south",`)
+		}
+		// The quota is a constant of the rule file, and belongs to no site.
+		if series.MatchString(line) && !strings.Contains(line, "configured_quota_bytes") {
+			lines = append(lines, series.ReplaceAllString(line, `${1}site="north",`))
+			line = series.ReplaceAllString(line, `${1}site="south",`)
 		}
 		lines = append(lines, line)
 	}
@@ -118,7 +123,7 @@ func twice(tests string) string {
 func firings(t *testing.T, all map[string][]rule, tests, query string) []string {
 	t.Helper()
 	expectations := regexp.MustCompile(`(?m)^    (promql_expr_test|alert_rule_test):`)
-	files := withRules(t, all, "test.yml", tests)
+	files := withRules(t, all, "test.yml", inOrder(all, tests))
 	for _, file := range files {
 		text, end := read(t, file), model.Duration(0)
 		for _, found := range regexp.MustCompile(`eval_time: (\w+)`).FindAllStringSubmatch(text, -1) {
@@ -138,4 +143,17 @@ func firings(t *testing.T, all map[string][]rule, tests, query string) []string 
 		t.Fatalf("%d results of %d tests:\n%s", len(results), len(files), out)
 	}
 	return results
+}
+
+// inOrder makes a test file name the order of all groups. promtool evaluates the others in a random one,
+// which moves an alert by one evaluation.
+func inOrder(all map[string][]rule, tests string) string {
+	var groups []string
+	for _, file := range ruleFiles {
+		for _, r := range all[file] {
+			groups = append(groups, r.group)
+		}
+	}
+	tests = regexp.MustCompile(`(?m)^group_eval_order: \[[^]]*\]`).ReplaceAllString(tests, "")
+	return "group_eval_order: [" + strings.Join(slices.Compact(groups), ", ") + "]\n" + tests
 }
