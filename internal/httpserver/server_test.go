@@ -35,9 +35,10 @@ func (l *lines) count(text string) int {
 // served is a running server.
 type served struct {
 	*Server
-	log  *lines
-	url  string // of the first listener, without TLS
-	stop func() error
+	log   *lines
+	url   string // of the first listener, without TLS
+	stop  func() error
+	ended <-chan struct{} // closed when Run has returned
 }
 
 // serve runs h until the test ends or stop is called, which returns what Run
@@ -56,14 +57,18 @@ func serve(t *testing.T, o Options, h http.HandlerFunc, change ...func(*http.Ser
 		c(s.http)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	stop := sync.OnceValue(func() error {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		err = s.Run(ctx)
+	}()
+	stop := func() error {
 		cancel()
-		return <-done
-	})
+		<-ended
+		return err
+	}
 	t.Cleanup(func() { stop() })
-	return &served{s, log, "http://" + s.Addrs()[0].String(), stop}
+	return &served{Server: s, log: log, url: "http://" + s.Addrs()[0].String(), stop: stop, ended: ended}
 }
 
 // get returns the status, body and header of a response.

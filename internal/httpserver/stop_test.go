@@ -96,6 +96,13 @@ func TestListenerFails(t *testing.T) {
 	s := serve(t, Options{ListenAddresses: []string{"127.0.0.1:0", "127.0.0.1:0"}}, hello)
 	get(t, fresh(t), s.url) // the handler is running
 	s.listeners[1].Close()
+
+	// A stop that came before Run has noticed the failure would be an orderly end.
+	select {
+	case <-s.ended:
+	case <-time.After(time.Minute):
+		t.Fatal("Run goes on with a listener that failed")
+	}
 	if err := s.stop(); err == nil || !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Run returned %v for a listener that failed", err)
 	}
