@@ -43,7 +43,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 			continue
 		}
 		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.Switch}}
-		clause := cmd.Flag(k.Name, k.Help).IsSetByUser(&f.Given)
+		clause := cmd.Flag(k.Name, k.Help).Envar(k.Variable).IsSetByUser(&f.Given)
 		if k.Default != "" {
 			clause.Default(k.Default)
 		}

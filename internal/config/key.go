@@ -1,7 +1,9 @@
 package config
 
 import (
+	"slices"
 	"strings"
+	"sync"
 )
 
 // key is a row of the table that defines the configuration: validation, documentation,
@@ -142,7 +144,10 @@ type Flag struct {
 }
 
 // Flags lists the flags that correspond to configuration keys, in documentation order.
-func Flags() []Flag {
+func Flags() []Flag { return slices.Clone(flags()) }
+
+// flags is computed once, because each command of the program declares its share of them.
+var flags = sync.OnceValue(func() []Flag {
 	var all []Flag
 	for _, k := range keys {
 		if k.flag != "" {
@@ -153,7 +158,7 @@ func Flags() []Flag {
 		}
 	}
 	return all
-}
+})
 
 // help is the help text of the flag.
 func (k *key) help() string {

@@ -3,25 +3,20 @@ package promql
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// placeholder matches what others fill in before a query runs: Grafana's durations, and printf's %q.
-var placeholder = regexp.MustCompile(`\$__(rate_interval|interval|range)\b|%q`)
-
-// masked returns a query with a valid value for each placeholder. All positions stay the same.
-func masked(query string) string {
-	return placeholder.ReplaceAllStringFunc(query, func(found string) string {
-		if found == "%q" {
-			return `""`
-		}
-		return fmt.Sprintf("%-*s", len(found), "5m")
-	})
-}
+// masked returns a query with a valid value for what others fill in before it runs: Grafana's durations,
+// and printf's %q. Each value is as long as its placeholder, so that all positions stay the same.
+var masked = strings.NewReplacer(
+	"$__rate_interval", "5m              ",
+	"$__interval", "5m         ",
+	"$__range", "5m      ",
+	"%q", `""`,
+).Replace
 
 // parseQuery parses the query of a rule, an annotation or a dashboard.
 func parseQuery(query string) (parser.Expr, error) {
