@@ -25,12 +25,12 @@ func targets(t *testing.T, file, text string) {
 // valid list while the file is invalid.
 func TestTargetsFile(t *testing.T) {
 	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
+	endpoints := etcdtest.Shared(t)
 	file := filepath.Join(t.TempDir(), "targets.yml")
 	list := func(endpoints []string) string {
 		return fmt.Sprintf("- targets: ['%s']\n  labels: {job: etcd}\n", strings.Join(endpoints, "', '"))
 	}
-	targets(t, file, list(e.Endpoints()[:2]))
+	targets(t, file, list(endpoints[:2]))
 	c := clusterAt("test", nil)
 	c.TargetsFile, c.DiscoverMembers = file, false
 	log := &lines{}
@@ -49,7 +49,7 @@ func TestTargetsFile(t *testing.T) {
 	})
 	rounds := s.scrape("10")["etcd_monitor_scrape_rounds_total"]
 
-	targets(t, file, list(e.Endpoints()))
+	targets(t, file, list(endpoints))
 	etcdtest.Eventually(t, 20*time.Second, "the third member", func() bool {
 		return s.scrape("10")["etcd_monitor_cluster_voters_up"] == 3
 	})
@@ -66,7 +66,7 @@ func TestTargetsFile(t *testing.T) {
 	if got := s.scrape("10")["etcd_monitor_scrape_rounds_total"]; got <= rounds {
 		t.Errorf("%v rounds after %v: the monitor was replaced", got, rounds)
 	}
-	targets(t, file, list(e.Endpoints()))
+	targets(t, file, list(endpoints))
 	etcdtest.Eventually(t, 20*time.Second, "the file to be valid again", func() bool {
 		return s.scrape("10")["etcd_monitor_cluster_discovery_success{source=file}"] == 1
 	})

@@ -37,10 +37,10 @@ func (s *scraped) get(path string, header ...string) (int, string, http.Header) 
 // not affect the others.
 func TestManyClusters(t *testing.T) {
 	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
+	endpoints := etcdtest.Shared(t)
 	s := start(t, nil, func(o *Options) {
 		o.Clusters = []config.Cluster{
-			clusterAt("live", e.Endpoints()), clusterAt("dead", []string{"http://127.0.0.1:1"}),
+			clusterAt("live", endpoints), clusterAt("dead", []string{"http://127.0.0.1:1"}),
 		}
 		o.Watch.Digest, o.Watch.Probe.Enabled = true, true
 	})

@@ -90,9 +90,9 @@ func TestReloadOfSettings(t *testing.T) {
 // scratch if all change.
 func TestReloadOfEndpoints(t *testing.T) {
 	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
+	endpoints := etcdtest.Shared(t)
 	var next Settings
-	s := start(t, e.Endpoints()[:2], func(o *Options) {
+	s := start(t, endpoints[:2], func(o *Options) {
 		o.Clusters[0].DiscoverMembers = false
 		next = o.Settings
 		o.Load = func() (Configuration, error) { return Configuration{Settings: next}, nil }
@@ -104,9 +104,9 @@ func TestReloadOfEndpoints(t *testing.T) {
 		configured map[string]any
 		anew       bool
 	}{
-		{"one more", e.Endpoints(), map[string]any{"member_configured{member=m0}": 1, "member_configured{member=m1}": 1, "member_configured{member=m2}": 1}, false},
-		{"two fewer", e.Endpoints()[2:], map[string]any{"member_configured{member=m0}": 0, "member_configured{member=m1}": 0, "member_configured{member=m2}": 1}, false},
-		{"another", e.Endpoints()[:1], map[string]any{"member_configured{member=m0}": 1, "member_configured{member=m1}": 0, "member_configured{member=m2}": 0}, true},
+		{"one more", endpoints, map[string]any{"member_configured{member=m0}": 1, "member_configured{member=m1}": 1, "member_configured{member=m2}": 1}, false},
+		{"two fewer", endpoints[2:], map[string]any{"member_configured{member=m0}": 0, "member_configured{member=m1}": 0, "member_configured{member=m2}": 1}, false},
+		{"another", endpoints[:1], map[string]any{"member_configured{member=m0}": 1, "member_configured{member=m1}": 0, "member_configured{member=m2}": 0}, true},
 	} {
 		for range 5 {
 			rounds = s.scrape("10")["etcd_monitor_scrape_rounds_total"]

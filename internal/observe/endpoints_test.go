@@ -16,12 +16,12 @@ import (
 // it, and no member is reported as down.
 func TestSetEndpoints(t *testing.T) {
 	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
+	endpoints := etcdtest.Shared(t)
 	c := newObserver(t, nil, func(o *Options) { o.Cluster.DiscoverMembers = false })
 	if v := judge(t, c); v.Up || v.HasQuorum.OK || v.QuorumUnknown != cluster.UnknownNoAnswer || len(v.Members) > 0 {
 		t.Errorf("without endpoints: %s", summary(v))
 	}
-	etcdtest.OK(t, c.SetEndpoints(e.Endpoints()[:2]))
+	etcdtest.OK(t, c.SetEndpoints(endpoints[:2]))
 	judge(t, c)
 	first := c.current()
 	for _, a := range first {
@@ -50,9 +50,9 @@ func TestSetEndpoints(t *testing.T) {
 		})
 	}
 	for i := range 30 {
-		etcdtest.OK(t, c.SetEndpoints(e.Endpoints()[i%2:]))
+		etcdtest.OK(t, c.SetEndpoints(endpoints[i%2:]))
 		judge(t, c)
-		etcdtest.OK(t, c.SetEndpoints(e.Endpoints()[:2]))
+		etcdtest.OK(t, c.SetEndpoints(endpoints[:2]))
 		judge(t, c)
 	}
 	close(done)
@@ -68,7 +68,7 @@ func TestSetEndpoints(t *testing.T) {
 		t.Error("the removed endpoint is still open, although no round uses it")
 	}
 	c.Close()
-	etcdtest.OK(t, c.SetEndpoints(e.Endpoints()))
+	etcdtest.OK(t, c.SetEndpoints(endpoints))
 	if len(c.current()) > 0 {
 		t.Error("a closed client has endpoints")
 	}
@@ -78,8 +78,8 @@ func TestSetEndpoints(t *testing.T) {
 // is monitored, and what was known of the other one is dropped.
 func TestSetEndpointsOfAnotherCluster(t *testing.T) {
 	t.Parallel()
-	one, other := etcdtest.New(t, etcdtest.Options{}), etcdtest.New(t, etcdtest.Options{Members: 1})
-	c := newObserver(t, one.Endpoints())
+	one, other := etcdtest.Shared(t), etcdtest.New(t, etcdtest.Options{Members: 1})
+	c := newObserver(t, one)
 	if v := judge(t, c); v.Voters != cluster.Known(3) {
 		t.Fatalf("at first: %s", summary(v))
 	}
@@ -90,7 +90,7 @@ func TestSetEndpointsOfAnotherCluster(t *testing.T) {
 		v.SplitBrain.ClusterID.V {
 		t.Errorf("after the change: %s", summary(v))
 	}
-	if urls := c.current(); slices.ContainsFunc(urls, func(e *endpoint) bool { return slices.Contains(one.Endpoints(), e.URL) }) {
+	if urls := c.current(); slices.ContainsFunc(urls, func(e *endpoint) bool { return slices.Contains(one, e.URL) }) {
 		t.Errorf("endpoints of the first one are left: %d", len(urls))
 	}
 }
