@@ -28,8 +28,11 @@ var daemons = []struct {
 // everyDaemon runs do with each of them, with all durations divided by factor.
 func everyDaemon(t *testing.T, factor int, do func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks)) {
 	t.Helper()
-	for _, d := range daemons {
+	for i, d := range daemons {
 		t.Run(d.name, func(t *testing.T) {
+			if i > 0 {
+				suite.Long(t, "repeats a test on Alertmanager "+d.name)
+			}
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
 			file := sinks.Local(t, ".", factor, "")

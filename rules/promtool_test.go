@@ -73,6 +73,9 @@ func TestRules(t *testing.T) {
 	rules := bundled(t)
 	for _, file := range unitTests(t, "*.yml") {
 		t.Run(filepath.Base(file), func(t *testing.T) {
+			if strings.HasSuffix(file, "_quiet.yml") {
+				suite.Long(t, "evaluates all rules for hours without a fault")
+			}
 			t.Parallel()
 			promtool(t, append([]string{"test", "rules"}, withRules(t, rules, filepath.Base(file), read(t, file))...)...)
 		})

@@ -227,7 +227,7 @@ func TestRecoverWithAndWithoutACrash(t *testing.T) {
 	for name, crashed := range map[string]bool{"crashed": true, "running": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, etcdtest.Binary(t, "3.4"))
+			s := newSite(t, etcdtest.OtherRelease(t, "3.4"))
 			revision := s.fill()
 			_, err := s.client(0).Defragment(t.Context(), s.urls[0]) // It saves the database.
 			etcdtest.OK(t, err)

@@ -143,7 +143,10 @@ func await(t *testing.T, what string, holds func() bool) {
 // to wait, and afterwards everything is stored exactly once.
 func TestDatabaseFails(t *testing.T) {
 	t.Run("direct", func(t *testing.T) { databaseFails(t, server.database(t)) })
-	t.Run("pgbouncer", func(t *testing.T) { databaseFails(t, pooled(t)) })
+	t.Run("pgbouncer", func(t *testing.T) {
+		suite.Long(t, "repeats the failures behind a pool")
+		databaseFails(t, pooled(t))
+	})
 }
 
 func databaseFails(t *testing.T, pg *config.PostgreSQL) {

@@ -33,6 +33,9 @@ func recoveries(t *testing.T, cases int) {
 	for n := range cases {
 		release := releases[n%len(releases)]
 		t.Run(fmt.Sprintf("%d on %s", n, release), func(t *testing.T) {
+			if release != "3.6" {
+				suite.Long(t, "repeats a recovery on etcd "+release)
+			}
 			t.Parallel()
 			random := rand.New(rand.NewPCG(suite.Seed(t), uint64(n)))
 
