@@ -52,16 +52,16 @@ route:
     # Only our own: other programs may have a watchdog with this severity.
     - matchers: ['alertname =~ "Etcd.+"', 'severity = "none"']
       receiver: nobody
-    # Alerts from etcd's own metrics wait a minute for etcd-monitor's alert on
-    # the same fault, which then mutes them. Prometheus scrapes and evaluates
-    # the two at different times. Without etcd-monitor, the wait is
-    # unnecessary.
+    # Alerts from etcd's own metrics wait for etcd-monitor's alert on the same
+    # fault, which then mutes them. That one may be later by 10 s until the
+    # exporter has read the member, 15 s until the scrape, and by default a minute
+    # until the evaluation. Without etcd-monitor, the wait is unnecessary.
     - matchers: ['severity = "critical"']
       group_wait: 10s
       repeat_interval: 1h
       routes:
         - matchers: ['origin = "native"']
-          group_wait: 1m
+          group_wait: 90s
           routes: &critical
             - {receiver: pagerduty, continue: true}
             - {receiver: slack, continue: true}
@@ -72,7 +72,7 @@ route:
       repeat_interval: 12h
       routes:
         - matchers: ['origin = "native"']
-          group_wait: 1m
+          group_wait: 90s
           routes: &warning
             - {receiver: slack, continue: true}
             - {receiver: email, continue: true}
@@ -84,7 +84,7 @@ route:
       repeat_interval: 24h
       routes:
         - matchers: ['origin = "native"']
-          group_wait: 1m
+          group_wait: 90s
           routes: &info
             - {receiver: email, continue: true}
             - {receiver: webhook}
@@ -97,8 +97,14 @@ route:
 # lasts seven minutes longer than the alert on the fault, and may begin before it.
 inhibit_rules:
   # If etcd-monitor reports a fault, the same alert from etcd's own metrics is
-  # muted.
+  # muted. Here and below, a page is muted only by a page, or by one that has just ended.
   - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"', 'severity != "critical"']
+    equal: [cluster, kind]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"', 'severity = "critical"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"']
+    equal: [cluster, kind]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"', 'fault_severity = "critical"']
     target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"']
     equal: [cluster, kind]
   # Without the exporter, members that are scraped through it look down. The
@@ -126,31 +132,36 @@ inhibit_rules:
     equal: [cluster]
 
   # Without a quorum, all of these fail too.
-  - source_matchers: ['alertname =~ "EtcdQuorumLost|EtcdClusterUnreachable"', 'origin =~ "exporter|native"']
-    target_matchers: ['alertname =~ "EtcdServerQuorumLost|EtcdServerClusterUnreachable"', 'origin =~ "exporter|native"']
+  - source_matchers: ['alertname = "EtcdQuorumLost"', 'origin = "exporter"']
+    target_matchers: ['alertname = "EtcdServerClusterUnreachable"', 'origin = "native"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native"']
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost)"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-members
       - 'alertname =~ "Etcd(Server)?(MemberDown|MemberMissing|MemberNoLeader|NoFaultTolerance|NetworkPartition|MonitorScrapeErrors)"'
       - 'severity =~ "warning|info"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
-  - source_matchers:
-      - 'alertname =~ "Etcd.+"'
-      - 'kind =~ "quorum_lost|cluster_unreachable"'
-      - 'origin =~ "exporter|native"'
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "quorum_lost"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-raft
       - 'alertname =~ "Etcd(Server)?(LeaderFlapping|RevisionLag|ApplyLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|HeartbeatSendFailures|PeerRoundTripSlow|SnapshotSendFailing|SlowWatchers)"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
-  - source_matchers:
-      - 'alertname =~ "Etcd.+"'
-      - 'kind =~ "quorum_lost|cluster_unreachable"'
-      - 'origin =~ "exporter|native"'
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "quorum_lost"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-requests
       - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|WALFsyncSlow|BackendCommitSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|GRPCRequestsSlow|MonitorScrapeSlow)"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
+  # A cluster may be unreachable only for the exporter, or only for Prometheus. So that
+  # mutes the same alerts, but only those that come the same way.
+  - source_matchers: ['alertname =~ "Etcd(Server)?(ClusterUnreachable)"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-members
+    equal: [cluster, origin, via]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "cluster_unreachable"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-raft
+    equal: [cluster, origin, via]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "cluster_unreachable"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-requests
+    equal: [cluster, origin, via]
 
   # A full database mutes the alerts that warned of it, and those on the
   # failing writes.
@@ -220,7 +231,7 @@ inhibit_rules:
       - 'origin =~ "exporter|native"'
     equal: [cluster, member, instance, pod]
   # Rates over the last minutes still show how slow its disk was at the end.
-  - source_matchers: ['alertname =~ "Etcd(Server)?(MemberDown)"', 'origin =~ "exporter|native"']
+  - source_matchers: ['alertname =~ "Etcd(Server)?(MemberDown)"', 'kind = "member_down"', 'origin =~ "exporter|native"']
     target_matchers: ['alertname =~ "Etcd(Server)?(WALFsyncSlow|BackendCommitSlow)"', 'origin =~ "exporter|native"']
     equal: [cluster, member, instance, pod]
   # The alert on a member says what one more failure would cost.
@@ -249,8 +260,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "Etcd(Server)?(RevisionLag)"', 'origin =~ "exporter|native"']
     equal: [cluster]
 
-  # A slow disk or network slows down requests on all members. Here too, only a page
-  # mutes a page.
+  # A slow disk or network slows down requests on all members.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "wal_fsync_slow|peer_round_trip_slow"'
@@ -259,6 +269,9 @@ inhibit_rules:
       - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"'
       - 'severity =~ "warning|info"'
       - 'origin =~ "exporter|native"'
+    equal: [cluster]
+  - source_matchers: ['alertname =~ "Etcd(Server)?(WALFsyncSlow)"', 'severity = "critical"', 'origin =~ "exporter|native"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(LatencySLOBurn)"', 'origin =~ "exporter|native"']
     equal: [cluster]
   - source_matchers:
       - 'alertname =~ "Etcd.+"'

@@ -14,7 +14,8 @@ import (
 // single one, unless it looks at the age of the sample.
 func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
-		if r.For == "" || r.Alert == "EtcdSplitBrain" { // the exporter itself has seen that twice
+		// The exporter itself has seen a split brain twice, and the page on a disk compares two moments.
+		if r.For == "" || r.Alert == "EtcdSplitBrain" || r.Alert == "EtcdWALFsyncSlow" {
 			continue
 		}
 		if duration(r.For) < longestInterval && !strings.Contains(r.Expr, "time() - timestamp(") {

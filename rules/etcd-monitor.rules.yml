@@ -1267,11 +1267,18 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # This waits for five minutes, unless the whole cluster suffers. Then it fires a minute
+      # before EtcdLatencySLOBurn would page, and mutes that: one page, which names the cause.
       - alert: EtcdWALFsyncSlow
         expr: >-
           etcd_monitor:wal_fsync_seconds:p99
           > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-        for: 5m
+          and on (cluster, member) (
+            etcd_monitor:wal_fsync_seconds:p99 offset 4m
+            > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+            or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+          )
+        for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
           summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
@@ -1757,18 +1764,25 @@ groups:
           or etcd_monitor:exporter_cluster and on (job, instance) up == 0
 
       # The same for exporters that do not respond. The second part is for exporters that
-      # are gone from service discovery, if none is left.
+      # are gone from service discovery, if none is left. Exporters in two sites may have
+      # the same job and instance, so a failed scrape alone does not say whose it was.
       - record: etcd_monitor:exporter_lost
         expr: >-
           group by (cluster, job, instance) (
             etcd_monitor:exporter_cluster and on (job, instance) up == 0
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
             or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
           )
 
-      # Clusters that are not monitored because their exporters are down or gone.
+      # Clusters that are not monitored because their exporters are down or gone. If other
+      # exporters are left, the one that is gone may have been removed on purpose, so it
+      # counts only for the hour in which EtcdClusterNoLongerObserved asks about that.
       - record: etcd_monitor:unobserved
         expr: >-
-          group by (cluster) (etcd_monitor:exporter_lost)
+          group by (cluster) (
+            etcd_monitor:exporter_lost
+            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+          )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
       # One alert for each cluster of each exporter that does not respond. It fires with
@@ -1793,7 +1807,7 @@ groups:
       # unnoticed, so nobody needs to be paged.
       - record: etcd_monitor:exporter_replaced
         expr: >-
-          group by (job, instance) (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+          group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
 
       # Covers any target that has exported etcd_monitor_build_info within the last
@@ -2129,7 +2143,7 @@ groups:
       # reports those that were up before, and that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
-          max by (job, instance) (up{job=~".*etcd-monitor.*", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+          max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
           and on () etcd_monitor_build_info
           unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
         for: 15m
@@ -2150,12 +2164,13 @@ groups:
       # Never sent. Alertmanager mutes consequences by the kind of their cause, and this
       # alert has the kind of each other one, for longer: a consequence stays in a range of
       # five minutes, and may fire before a cause with a long `for`. Only the first twelve
-      # minutes of waiting count, or a cause that never fires could mute for ever.
+      # minutes of waiting count, or a cause that never fires could mute for ever. A page that
+      # is still waiting does not count: it would hold back another page.
       - alert: EtcdFaultKnown
         expr: >-
           group by (cluster, member, kind, alarm, fault_severity) (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",severity="warning",alertstate="pending"}
             unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: exporter, type: monitoring}

@@ -1275,7 +1275,8 @@ groups:
             label_replace(
               (
                 etcd_server_id or etcd_mvcc_db_total_size_in_bytes > 0
-                or up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 1 and up{job=~".*etcd.*"} offset 5m
+                or up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 1
+                and up{job=~".*etcd.*"} offset 5m
                 unless on () (etcd_server:target or etcd_monitor_build_info)
               )
               unless on (cluster, job, instance) etcd_server_has_leader
@@ -1343,7 +1344,8 @@ groups:
       - alert: EtcdServerTargetNeverUp
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
-            up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 0 and up{job=~".*etcd.*"} offset 5m == 0
+            up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
+            and up{job=~".*etcd.*"} offset 5m == 0
             unless on (cluster, job, instance) etcd_server:target
             unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
             unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
@@ -1369,7 +1371,7 @@ groups:
         expr: >-
           group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}
+            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",severity="warning",alertstate="pending"}
             unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: native, type: monitoring}

@@ -38,6 +38,7 @@ func known(a alerttest.Alert) alerttest.Alert {
 var (
 	cutOff      = exporter("EtcdNetworkPartition", "warning", "network_partition", "member", "m1")
 	slowDisk    = exporter("EtcdWALFsyncSlow", "warning", "wal_fsync_slow", "member", "m0")
+	diskPage    = exporter("EtcdWALFsyncSlow", "critical", "wal_fsync_slow", "member", "m0")
 	latencyPage = exporter("EtcdLatencySLOBurn", "critical", "latency_slo_burn")
 	quorumLost  = exporter("EtcdQuorumLost", "critical", "quorum_lost")
 	unreachable = exporter("EtcdClusterUnreachable", "critical", "cluster_unreachable")
@@ -46,6 +47,8 @@ var (
 	memberDown  = exporter("EtcdMemberDown", "warning", "member_down", "member", "m0")
 	defrag      = exporter("EtcdDefragRunning", "none", "defrag_running", "member", "m0")
 	partition   = exporter("EtcdNetworkPartition", "critical", "network_partition", "member", "m1")
+
+	nativeDiskPage = native("EtcdServerWALFsyncSlow", "critical", "wal_fsync_slow", "instance", "m0:2379")
 )
 
 // mutes lists pairs of alerts in one cluster, and whether the first mutes the
@@ -59,8 +62,18 @@ var mutes = []struct {
 	{memberDown, native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), true},
 	{memberDown, native("EtcdServerHeartbeatSendFailures", "warning", "heartbeat_send_failures", "instance", "m0:2379"), false},
 	{native("EtcdServerQuorumLost", "critical", "quorum_lost"), quorumLost, false},
-	{unreachable, native("EtcdServerQuorumLost", "critical", "quorum_lost"), true},
 	{quorumLost, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), true},
+	{slowDisk, nativeDiskPage, false},
+	{known(slowDisk), nativeDiskPage, false},
+	{diskPage, nativeDiskPage, true},
+	{known(diskPage), nativeDiskPage, true},
+
+	// Who cannot reach the cluster says nothing about what others see in it.
+	{unreachable, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), true},
+	{unreachable, native("EtcdServerQuorumLost", "critical", "quorum_lost"), false},
+	{known(unreachable), latencyPage, true},
+	{native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), memberDown, false},
+	{native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), native("EtcdServerMemberDown", "warning", "member_down"), true},
 
 	// Several severities of the same alert.
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0"), true},
@@ -124,7 +137,8 @@ var mutes = []struct {
 	{known(cutOff), exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget_burn"), false},
 	{known(slowDisk), exporter("EtcdProbeLatencyHigh", "warning", "latency_high", "member", "m1"), true},
 	{known(slowDisk), latencyPage, false},
-	{known(exporter("EtcdWALFsyncSlow", "critical", "wal_fsync_slow", "member", "m0")), latencyPage, true},
+	{diskPage, latencyPage, true},
+	{known(diskPage), latencyPage, true},
 
 	// Neither a second fault is hidden, nor the same one when it comes back, nor what a repair has left.
 	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m2"), false},

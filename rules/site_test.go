@@ -55,6 +55,54 @@ func TestLabelsOfRulesCannotBeKept(t *testing.T) {
 	}
 }
 
+// The label team comes from the cluster's configuration, so the exporter's `up` lacks it. Both sites have
+// an exporter of the same name, and only that in the north fails, during an outage of its cluster.
+func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
+	t.Parallel()
+	const target = `instance="localhost:8080",job="etcd-monitor"`
+	testSite(t, rules.Exporter, promql.Site{Keep: []string{"site", "team"}}, `
+    input_series:
+      - {series: 'up{site="north",`+target+`}', values: '1x4 0x25'}
+      - {series: 'etcd_monitor_build_info{site="north",`+target+`}', values: '1x4 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="main",site="north",team="a",`+target+`}', values: '1x4 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="main",site="north",team="a",`+target+`}', values: '0x4 stale'}
+      - {series: 'up{site="south",`+target+`}', values: '1x30'}
+      - {series: 'etcd_monitor_build_info{site="south",`+target+`}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_up{cluster="main",site="south",team="a",`+target+`}', values: '1x30'}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname, severity, site, team) (ALERTS{alertname=~"EtcdQuorumLost|EtcdMonitorDown",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{alertname="EtcdQuorumLost",severity="critical",site="north",team="a"}'}
+          - {value: 1, labels: '{alertname="EtcdMonitorDown",severity="critical",site="north"}'}
+          - {value: 1, labels: '{alertname="EtcdMonitorDown",severity="none",site="north",team="a"}'}
+`)
+}
+
+func TestSelectedTargetsAreEtcdWhateverTheirName(t *testing.T) {
+	t.Parallel()
+	testSite(t, rules.Native, promql.Site{Selector: `role="store"`}, `
+    input_series:
+      - {series: 'up{instance="1",job="etcd-backup-site",role="store"}', values: '0x20'}
+      - {series: 'up{instance="1",job="etcd"}', values: '0x20'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: count by (cluster) (ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="etcd-backup-site"}'}]
+`)
+}
+
+// testSite runs one test of promtool, with a sample each minute, on a rule set that is rendered for a site.
+func testSite(t *testing.T, name string, site promql.Site, test string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), rules.FileName(name))
+	writeFile(t, file, renderFor(t, name, site))
+
+	head := "rule_files: [../" + rules.FileName(name) + "]\ntests:" + nextTest + " site\n    interval: 1m"
+	files := withRules(t, map[string][]rule{rules.FileName(name): rulesOf(t, file)}, "site.yml", head+test)
+	promtool(t, append([]string{"test", "rules"}, files...)...)
+}
+
 func TestRulesForTwoSites(t *testing.T) {
 	suite.Long(t, "repeats some of TestRules with other labels")
 	t.Parallel()

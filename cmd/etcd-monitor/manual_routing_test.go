@@ -54,12 +54,12 @@ func TestManualWhoIsNotified(t *testing.T) {
 	others := rows[len(rows)-1][1]
 
 	manualSays(t, "alerting.md", "If a severity has no channel, its alerts go to the one for anything else")
-	manualSays(t, "alerting.md", "wait for one minute at every severity")
+	manualSays(t, "alerting.md", "wait for 90 seconds at every severity")
 	for _, row := range rows {
 		for _, origin := range []string{"exporter", "native"} {
 			severity, wait, repeat := row[0], row[2], row[3]
 			if origin == "native" && slices.Contains(config.Severities, severity) {
-				wait = "1 m"
+				wait = "90 s"
 			}
 
 			got := routesTaken(t, file, "alertname=EtcdSomething", "origin="+origin, fmt.Sprintf("severity=%q", severity))

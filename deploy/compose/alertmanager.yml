@@ -14,8 +14,14 @@ route:
 # As in rules/alertmanager.yml.
 inhibit_rules:
   # If etcd-monitor reports a fault, the same alert from etcd's own metrics is
-  # muted.
+  # muted. Here and below, a page is muted only by a page, or by one that has just ended.
   - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"', 'severity != "critical"']
+    equal: [cluster, kind]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"', 'severity = "critical"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"']
+    equal: [cluster, kind]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"', 'fault_severity = "critical"']
     target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"']
     equal: [cluster, kind]
   # Without the exporter, members that are scraped through it look down. The
@@ -43,31 +49,36 @@ inhibit_rules:
     equal: [cluster]
 
   # Without a quorum, all of these fail too.
-  - source_matchers: ['alertname =~ "EtcdQuorumLost|EtcdClusterUnreachable"', 'origin =~ "exporter|native"']
-    target_matchers: ['alertname =~ "EtcdServerQuorumLost|EtcdServerClusterUnreachable"', 'origin =~ "exporter|native"']
+  - source_matchers: ['alertname = "EtcdQuorumLost"', 'origin = "exporter"']
+    target_matchers: ['alertname = "EtcdServerClusterUnreachable"', 'origin = "native"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native"']
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost)"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-members
       - 'alertname =~ "Etcd(Server)?(MemberDown|MemberMissing|MemberNoLeader|NoFaultTolerance|NetworkPartition|MonitorScrapeErrors)"'
       - 'severity =~ "warning|info"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
-  - source_matchers:
-      - 'alertname =~ "Etcd.+"'
-      - 'kind =~ "quorum_lost|cluster_unreachable"'
-      - 'origin =~ "exporter|native"'
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "quorum_lost"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-raft
       - 'alertname =~ "Etcd(Server)?(LeaderFlapping|RevisionLag|ApplyLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|HeartbeatSendFailures|PeerRoundTripSlow|SnapshotSendFailing|SlowWatchers)"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
-  - source_matchers:
-      - 'alertname =~ "Etcd.+"'
-      - 'kind =~ "quorum_lost|cluster_unreachable"'
-      - 'origin =~ "exporter|native"'
-    target_matchers:
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "quorum_lost"', 'origin =~ "exporter|native"']
+    target_matchers: &etcd-requests
       - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|WALFsyncSlow|BackendCommitSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|GRPCRequestsSlow|MonitorScrapeSlow)"'
       - 'origin =~ "exporter|native"'
     equal: [cluster]
+  # A cluster may be unreachable only for the exporter, or only for Prometheus. So that
+  # mutes the same alerts, but only those that come the same way.
+  - source_matchers: ['alertname =~ "Etcd(Server)?(ClusterUnreachable)"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-members
+    equal: [cluster, origin, via]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "cluster_unreachable"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-raft
+    equal: [cluster, origin, via]
+  - source_matchers: ['alertname =~ "Etcd.+"', 'kind = "cluster_unreachable"', 'origin =~ "exporter|native"']
+    target_matchers: *etcd-requests
+    equal: [cluster, origin, via]
 
   # A full database mutes the alerts that warned of it, and those on the
   # failing writes.
@@ -137,7 +148,7 @@ inhibit_rules:
       - 'origin =~ "exporter|native"'
     equal: [cluster, member, instance, pod]
   # Rates over the last minutes still show how slow its disk was at the end.
-  - source_matchers: ['alertname =~ "Etcd(Server)?(MemberDown)"', 'origin =~ "exporter|native"']
+  - source_matchers: ['alertname =~ "Etcd(Server)?(MemberDown)"', 'kind = "member_down"', 'origin =~ "exporter|native"']
     target_matchers: ['alertname =~ "Etcd(Server)?(WALFsyncSlow|BackendCommitSlow)"', 'origin =~ "exporter|native"']
     equal: [cluster, member, instance, pod]
   # The alert on a member says what one more failure would cost.
@@ -166,8 +177,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "Etcd(Server)?(RevisionLag)"', 'origin =~ "exporter|native"']
     equal: [cluster]
 
-  # A slow disk or network slows down requests on all members. Here too, only a page
-  # mutes a page.
+  # A slow disk or network slows down requests on all members.
   - source_matchers:
       - 'alertname =~ "Etcd.+"'
       - 'kind =~ "wal_fsync_slow|peer_round_trip_slow"'
@@ -176,6 +186,9 @@ inhibit_rules:
       - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"'
       - 'severity =~ "warning|info"'
       - 'origin =~ "exporter|native"'
+    equal: [cluster]
+  - source_matchers: ['alertname =~ "Etcd(Server)?(WALFsyncSlow)"', 'severity = "critical"', 'origin =~ "exporter|native"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(LatencySLOBurn)"', 'origin =~ "exporter|native"']
     equal: [cluster]
   - source_matchers:
       - 'alertname =~ "Etcd.+"'

@@ -8,7 +8,7 @@ import (
 
 // theirs uses our name for the site, which a replacement of text would mix up with the etcd cluster.
 var theirs = Site{
-	ClusterLabel: "etcd", Keep: []string{"cluster", "team"}, OfClusters: []string{"team"},
+	ClusterLabel: "etcd", Keep: []string{"cluster", "team"},
 	Selector: `job="«keep:x»"`, Limits: map[string]float64{"slow": 0.25},
 }
 
@@ -21,7 +21,9 @@ func TestQueryForm(t *testing.T) {
 		{query: `max by (cluster, cluster_id) (a_cluster{b="cluster"})`, want: `max by (etcd, cluster_id, cluster, team) (a_cluster{b="cluster"})`},
 		{query: `sum(a) without (cluster) / ignoring (x) group_left (cluster) b`, want: `sum(a) without (etcd) / ignoring (x) group_left (etcd) b`},
 		{query: `a and on () b and on (name) c and on (cluster) d`, want: `a and on () b and on (name) c and on (etcd, cluster, team) d`},
-		{query: `a and on (job, instance) up`, want: `a and on (job, instance, cluster) up`},
+		{query: `a and on (job, instance) up`, want: `a and on (job, instance) up`},
+		{query: `a:b and on (job) c:d`, options: native, want: `a:b and on (job, cluster, team) c:d`},
+		{query: `up{` + Guess + noCompanion + `, a="b"}`, options: native, want: `up{job="«keep:x»", a="b"}`},
 		{query: `label_replace(a, "cluster", "cluster", 'cluster', "cluster")`, want: `label_replace(a, "etcd", "cluster", 'cluster', "cluster")`},
 		{query: `label_join(a, "b", "cluster", "job", "cluster")`, want: `label_join(a, "b", "cluster", "job", "etcd")`},
 		{query: `etcd_monitor_a{exported_cluster!=""} + b{exported_cluster!=""}`, want: `etcd_monitor_a{exported_etcd!=""} + b{exported_cluster!=""}`},

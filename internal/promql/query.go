@@ -12,6 +12,10 @@ import (
 // selector of a site takes its place.
 const Guess = `job=~".*etcd.*"`
 
+// noCompanion may follow Guess, to leave out programs that are only named after etcd. It is a part of the
+// guess, and so gives way to a selector too.
+const noCompanion = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
+
 // Options say which slots a form has beside those for labels.
 type Options struct {
 	// Native limits the scraped series that the query reads to etcd's own targets.
@@ -96,14 +100,11 @@ func (f *queryForm) groupings() {
 			}
 		}
 
-		// Two sites may have equal clusters and equal targets, so a join on either needs the kept labels.
-		switch on := keyword.Typ == parser.ON; {
-		case keyword.Typ == parser.BY && len(list) > 0, on && has[Cluster]:
+		// Two sites may have equal clusters and equal members, so a join on either needs the kept labels. A
+		// join on the exporter's target must do without: its `up` lacks those that come from a cluster.
+		identifies := has[Cluster] || (f.Native && (has["job"] || has["instance"]))
+		if (keyword.Typ == parser.BY && len(list) > 0) || (keyword.Typ == parser.ON && identifies) {
 			f.insert(end, KeepSlot(", LABEL"))
-		case on && (has["job"] || has["instance"]) && f.Native:
-			f.insert(end, KeepSlot(", LABEL"))
-		case on && (has["job"] || has["instance"]):
-			f.insert(end, targetSlot(", LABEL"))
 		}
 	}
 }
@@ -135,7 +136,11 @@ func (f *queryForm) selector(s *parser.VectorSelector) {
 		case name == "exported_"+Cluster && ours:
 			f.replace(from, name, "exported_"+ClusterSlot)
 		case f.text[from:to] == Guess && selects:
-			f.replace(from, Guess, guessSlot(Guess))
+			guess := Guess
+			if strings.HasPrefix(f.text[to:], noCompanion) {
+				guess += noCompanion
+			}
+			f.replace(from, guess, guessSlot(guess))
 			selects = false
 		}
 	}

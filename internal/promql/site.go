@@ -8,7 +8,6 @@ package promql
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,7 +19,7 @@ const Cluster = "cluster"
 type Site struct {
 	ClusterLabel string   // "" for Cluster
 	Keep         []string // the labels that every alert and recorded series keeps
-	// OfClusters are those of Keep that the exporter puts on a cluster's series. Its `up` lacks them.
+	// OfClusters are those of Keep that the exporter puts on a cluster's series. No query depends on them.
 	OfClusters []string
 	Selector   string             // for etcd's own targets, as ParseSelector returns it
 	Limits     map[string]float64 // those limits of the native rules that differ from the default
@@ -42,9 +41,6 @@ const ClusterSlot = "«cluster:»"
 
 // KeepSlot stands for the text once for each kept label, with its name in place of LABEL.
 func KeepSlot(text string) string { return "«keep:" + text + "»" }
-
-// targetSlot is KeepSlot for only those labels that the exporter's target has.
-func targetSlot(text string) string { return "«target:" + text + "»" }
 
 // selectorSlot stands for the text with the selector in place of SELECTOR, or without one for nothing.
 func selectorSlot(text string) string { return "«selector:" + text + "»" }
@@ -71,9 +67,7 @@ func (s Site) fill(kind, text string) string {
 	case "cluster":
 		return s.Label()
 	case "keep":
-		return s.repeat(text, nil)
-	case "target":
-		return s.repeat(text, s.OfClusters)
+		return s.repeat(text)
 	case "guess":
 		return cmp.Or(s.Selector, text)
 	case "selector":
@@ -91,12 +85,10 @@ func (s Site) fill(kind, text string) string {
 	panic("promql: there is no slot " + kind) // Only our own files become forms.
 }
 
-func (s Site) repeat(text string, except []string) string {
+func (s Site) repeat(text string) string {
 	var all strings.Builder
 	for _, label := range s.Keep {
-		if !slices.Contains(except, label) {
-			all.WriteString(strings.ReplaceAll(text, "LABEL", label))
-		}
+		all.WriteString(strings.ReplaceAll(text, "LABEL", label))
 	}
 	return all.String()
 }

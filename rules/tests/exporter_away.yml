@@ -18,3 +18,23 @@ tests:
         expr: ALERTS{alertstate="firing",severity="critical"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorDown",alertstate="firing",instance="a:8080",job="etcd-monitor",severity="critical",origin="exporter",kind="monitor_down",type="monitoring"}'}
+
+  - name: a page stays for an hour if the target of its exporter vanishes, and ends if the cluster is removed
+    interval: 4m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="vanished",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="vanished",instance="a:8080",job="etcd-monitor"}', values: '0x3 stale'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x25'}
+      - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="b:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="removed",instance="b:8080",job="etcd-monitor"}', values: '0x3 stale'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: count(ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+        exp_samples: [{value: 2}]
+      - eval_time: 68m
+        expr: count by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="vanished"}'}]
+      - {eval_time: 92m, expr: 'ALERTS{alertname="EtcdQuorumLost"}', exp_samples: []}

@@ -9,6 +9,7 @@ tests:
       - {series: 'ALERTS{alertname="EtcdExample",alertstate="pending",cluster="ends",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '1x2 stale'}
       - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="ends",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '_x3 1x2 stale'}
       - {series: 'ALERTS{alertname="EtcdExample",alertstate="pending",cluster="waits",kind="wal_fsync_slow",member="m1",origin="exporter",severity="warning"}', values: '1x7 stale 1x7'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="pending",cluster="waits",kind="wal_fsync_slow",member="m1",origin="exporter",severity="critical"}', values: '1x7 stale 1x7'}
       - {series: 'ALERTS{alertname="NodeDown",alertstate="firing",cluster="foreign",kind="member_down",member="m1",origin="exporter",severity="warning"}', values: '1x5'}
     promql_expr_test:
       - {eval_time: 2m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="ends"}', exp_samples: []}
@@ -17,6 +18,7 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdFaultKnown",alertstate="firing",cluster="ends",fault_severity="warning",kind="member_down",member="m1",origin="exporter",severity="none",type="monitoring"}'}
       - {eval_time: 13m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="ends"}', exp_samples: []}
+      # A page that is only pending has woken nobody, and so must not mute one.
       - eval_time: 11m
         expr: ALERTS{alertname="EtcdFaultKnown",cluster="waits"}
         exp_samples:
@@ -41,3 +43,30 @@ tests:
         expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing"})
         exp_samples: [{value: 2, labels: '{cluster="slowly"}'}]
       - {eval_time: 37m, expr: 'ALERTS{alertname="EtcdDatabaseNearQuota"}', exp_samples: []}
+
+  - name: a slow disk that makes the cluster slow pages before its consequence does
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="slow"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="0.008"}', values: '0+60x10 600x9'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="0.512"}', values: '0+60x10 600x9'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="1.024"}', values: '0+60x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="+Inf"}', values: '0+60x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="0.008"}', values: '0+60x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="0.512"}', values: '0+60x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="+Inf"}', values: '0+60x20'}
+      - {series: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="pending",cluster="slow",op="write",severity="critical"}', values: '_x11 1x9'}
+      - {series: 'etcd_monitor_cluster_up{cluster="unaffected"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.008"}', values: '0+60x10 600x9'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.512"}', values: '0+60x10 600x9'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="1.024"}', values: '0+60x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="+Inf"}', values: '0+60x20'}
+    promql_expr_test:
+      - {eval_time: 11m, expr: 'ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}', exp_samples: []}
+      - eval_time: 12m
+        expr: count by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="slow",member="m1"}'}]
+      - {eval_time: 15m, expr: 'ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",cluster="unaffected",severity="critical"}', exp_samples: []}
+      - eval_time: 16m
+        expr: count(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 2}]

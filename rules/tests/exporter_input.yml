@@ -33,6 +33,7 @@ tests:
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'up{instance="m1",job="etcd-monitor-members",via="proxy"}', values: '0x20'}
       - {series: 'up{instance="1",job="node"}', values: '0x20'}
+      - {series: 'up{instance="m1:2381",job="etcd-monitoring"}', values: '0x20'}
     promql_expr_test:
       - {eval_time: 14m, expr: 'ALERTS{alertname="EtcdMonitorNeverUp",alertstate="firing"}', exp_samples: []}
       - eval_time: 20m

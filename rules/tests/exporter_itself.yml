@@ -192,8 +192,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x9 0x3 1x40'}
-      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x9 stale _x2 1x40'}
-      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale _x2 1x40'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x9 stale _x3 1x40'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale _x3 1x40'}
       # Neither a cluster of another exporter nor one that was removed before is affected.
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x50'}
       - {series: 'etcd_monitor_cluster_up{cluster="other",instance="b:8080",job="etcd-monitor"}', values: '1x50'}

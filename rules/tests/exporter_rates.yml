@@ -64,11 +64,11 @@ tests:
           - {value: 0.198, labels: '{cluster="prod",member="m6"}'}
           - {value: 0.198, labels: '{cluster="dev",member="m4"}'}
           - {value: 0.1, labels: '{cluster="prod",member="m8"}'}
+      # m1 and m6 have not been slow for long enough for a page to be pending.
       - eval_time: 10m
         expr: count by (severity, cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow"})
         exp_samples:
           - {value: 1, labels: '{severity="warning",cluster="prod",member="m1"}'}
-          - {value: 1, labels: '{severity="critical",cluster="prod",member="m1"}'}
           - {value: 1, labels: '{severity="warning",cluster="prod",member="m2"}'}
           - {value: 1, labels: '{severity="critical",cluster="prod",member="m2"}'}
           - {value: 1, labels: '{severity="warning",cluster="prod",member="m3"}'}
@@ -76,7 +76,6 @@ tests:
           - {value: 1, labels: '{severity="warning",cluster="prod",member="m5"}'}
           - {value: 1, labels: '{severity="critical",cluster="prod",member="m5"}'}
           - {value: 1, labels: '{severity="warning",cluster="prod",member="m6"}'}
-          - {value: 1, labels: '{severity="critical",cluster="prod",member="m6"}'}
           - {value: 1, labels: '{severity="warning",cluster="dev",member="m4"}'}
           - {value: 1, labels: '{severity="critical",cluster="dev",member="m4"}'}
 

@@ -39,6 +39,8 @@ tests:
       - {series: 'up{instance="wrong:2381",job="kube-etcd"}', values: '0x20'}
       - {series: 'up{instance="1",job="node"}', values: '0x20'}
       - {series: 'up{instance="1",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'up{instance="1",job="monitoring/etcd-monitor-members"}', values: '0x20'}
+      - {series: 'up{instance="wrong:2381",job="etcd-monitoring"}', values: '0x20'}
       - {series: 'up{instance="1",job="etcd-hosts"}', values: '0x20'}
       - {series: 'up{instance="2",job="etcd-hosts"}', values: '1x20'}
       - {series: 'etcd_server_id{cluster="down",instance="1",job="etcd",server_id="1"}', values: '1 stale'}
@@ -55,3 +57,4 @@ tests:
         expr: ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing",cluster="kube-etcd",instance="wrong:2381",severity="warning",origin="native",kind="target_never_up",type="monitoring"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing",cluster="etcd-monitoring",instance="wrong:2381",severity="warning",origin="native",kind="target_never_up",type="monitoring"}'}

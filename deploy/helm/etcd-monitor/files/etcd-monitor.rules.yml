@@ -876,8 +876,12 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdWALFsyncSlow
         expr: |-
-          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-        for: 5m
+          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} and on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:wal_fsync_seconds:p99 offset 4m
+            > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+            or etcd_monitor:wal_fsync_seconds:p99 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+          )
+        for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
           summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
@@ -1271,16 +1275,20 @@ groups:
     rules:
       - record: etcd_monitor:exporter_cluster
         expr: |-
-          group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up) or etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0
+          group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up) or etcd_monitor:exporter_cluster and on (job, instance) up == 0
       - record: etcd_monitor:exporter_lost
         expr: |-
           group by («cluster:», job, instance«keep:, LABEL») (
-            etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0
+            etcd_monitor:exporter_cluster and on (job, instance) up == 0
+            unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
             or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
           )
       - record: etcd_monitor:unobserved
         expr: |-
-          group by («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+          group by («cluster:»«keep:, LABEL») (
+            etcd_monitor:exporter_lost
+            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
       - alert: EtcdMonitorDown
         expr: |-
           etcd_monitor:exporter_lost
@@ -1295,13 +1303,13 @@ groups:
           status_url: /
       - record: etcd_monitor:exporter_replaced
         expr: |-
-          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_cluster and on (job, instance«target:, LABEL») up == 0) unless on (job, instance«target:, LABEL») (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0) unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
       - alert: EtcdMonitorDown
         expr: |-
           max by (job, instance«keep:, LABEL») (
             up == 0
-            and on (job, instance«target:, LABEL») (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
-          ) unless on (job, instance«target:, LABEL») etcd_monitor:exporter_replaced or on () absent(etcd_monitor_build_info)
+            and on (job, instance) (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
+          ) unless on (job, instance) etcd_monitor:exporter_replaced or on () absent(etcd_monitor_build_info)
         for: 5m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
@@ -1585,7 +1593,7 @@ groups:
           status_url: /
       - alert: EtcdMonitorNeverUp
         expr: |-
-          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor.*", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance«target:, LABEL») ALERTS{alertname="EtcdMonitorDown"}
+          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:
@@ -1603,7 +1611,7 @@ groups:
         expr: |-
           group by («cluster:», member, kind, alarm, fault_severity«keep:, LABEL») (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",severity="warning",alertstate="pending"}
             unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: exporter, type: monitoring}

@@ -948,7 +948,8 @@ groups:
             label_replace(
               (
                 etcd_server_id«selector:{SELECTOR}» or etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}» > 0
-                or up{«guess:job=~".*etcd.*"», job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 1 and up{«guess:job=~".*etcd.*"»} offset 5m
+                or up{«guess:job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"»} == 1
+                and up{«guess:job=~".*etcd.*"»} offset 5m
                 unless on () (etcd_server:target or etcd_monitor_build_info)
               )
               unless on («cluster:», job, instance«keep:, LABEL») etcd_server_has_leader«selector:{SELECTOR}»
@@ -1010,7 +1011,8 @@ groups:
       - alert: EtcdServerTargetNeverUp
         expr: |-
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            up{«guess:job=~".*etcd.*"», job!~".*etcd-(monitor|operator|backup|defrag|druid).*"} == 0 and up{«guess:job=~".*etcd.*"»} offset 5m == 0
+            up{«guess:job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"»} == 0
+            and up{«guess:job=~".*etcd.*"»} offset 5m == 0
             unless on («cluster:», job, instance«keep:, LABEL») etcd_server:target
             unless on (job«keep:, LABEL») (up{«guess:job=~".*etcd.*"»} == 1 unless on (job«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»)
             unless on (job, instance«keep:, LABEL») ALERTS{alertname="EtcdMonitorDown"}
@@ -1032,7 +1034,7 @@ groups:
         expr: |-
           group by («cluster:», via, instance, pod, member, kind, alarm, fault_severity«keep:, LABEL») (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}
+            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",severity="warning",alertstate="pending"}
             unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: native, type: monitoring}

@@ -41,10 +41,7 @@ a slot wherever sites differ. This fills them as internal/promql/site.go does, a
 {{- else if eq $kind "guess" }}{{ $value = $selector | default $text }}
 {{- else if eq $kind "selector" }}{{ with $selector }}{{ $value = replace "SELECTOR" . $text }}{{ end }}
 {{- else if eq $kind "limit" }}{{ $value = include "etcd-monitor.limit" (append (splitList "=" $text) ($site.limits | default dict)) }}
-{{- else }}
-{{- range $site.keep }}
-{{- if or (eq $kind "keep") (not (has . $site.ofClusters)) }}{{ $value = print $value (replace "LABEL" . $text) }}{{ end }}
-{{- end }}
+{{- else }}{{ range $site.keep }}{{ $value = print $value (replace "LABEL" . $text) }}{{ end }}
 {{- end }}
 {{- $form = replace $slot $value $form }}
 {{- end }}

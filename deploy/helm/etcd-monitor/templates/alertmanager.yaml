@@ -41,7 +41,7 @@ spec:
         {{- if $.Values.prometheusOperator.nativeRules }}
         # Wait for the exporter's alert on the same fault, which mutes these.
         routes:
-          - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $severity }}, groupWait: 1m}
+          - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $severity }}, groupWait: 90s}
         {{- end }}
       {{- end }}
       {{- end }}
