@@ -17,7 +17,7 @@ import (
 // typical are the scenarios that are replayed unless ETCD_MONITOR_FAULTS names others: one of each family.
 var typical = []string{
 	"leader killed", "two of three killed", "leader isolated", "no space", "slow disk of the leader",
-	"exporter killed", "rolling reboot", "replaced in place",
+	"exporter killed", "rolling reboot", "replaced in place", "slow watcher",
 }
 
 // TestMessages counts what people receive: it replays recorded faults with the shipped rules and routes,
@@ -29,6 +29,15 @@ func TestMessages(t *testing.T) {
 	if names := os.Getenv("ETCD_MONITOR_FAULTS"); names != "" {
 		wanted = strings.Split(names, ",")
 	}
+	replay(t, wanted...)
+}
+
+func TestSoakMessages(t *testing.T) {
+	suite.Soak(t, "takes minutes")
+	replay(t, "all")
+}
+
+func replay(t *testing.T, wanted ...string) {
 	want := readGolden(t)
 	if *update {
 		t.Cleanup(func() { want.write(t) })

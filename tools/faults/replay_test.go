@@ -38,15 +38,12 @@ type variant struct {
 	vanishing  bool // a member that is down is no target, as in Kubernetes
 }
 
-// unrecorded lists what has no recording yet, and so is not replayed.
-var unrecorded = []string{"fragmented.idle", "fragmented.busy", "slow-watcher.idle", "slow-watcher.busy", "rolling-reboot.busy"}
-
 func (s *scenario) variants() []variant {
 	list := []variant{{name: "idle", load: "idle"}, {name: "busy", load: "busy"}, {name: "direct", load: "busy", direct: true}}
 	if s.planned || strings.HasSuffix(s.name, "killed") {
 		list = append(list, variant{name: "vanishing", load: "idle", direct: true, vanishing: true})
 	}
-	return slices.DeleteFunc(list, func(v variant) bool { return slices.Contains(unrecorded, s.file(v.load)) })
+	return list
 }
 
 // choose removes what Prometheus does not scrape in this variant.
