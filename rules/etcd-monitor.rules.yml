@@ -28,7 +28,8 @@
 # * Scrapes may be 5 seconds to 2 minutes apart. A sample counts until the next one, so
 #   a single scrape during an election could outlast a `for` of one minute. Such rules
 #   pause while a sample is a minute old and differs from the one before:
-#     time() - timestamp(X) >= 60 unless X == last_over_time(X[5m] offset 2m)
+#     time() - timestamp(X) >= 60 and X unless X == last_over_time(X[5m] offset 2m)
+#   `and X` is for VictoriaMetrics, whose timestamp() also returns series that have ended.
 # * Histograms may be stored as classic buckets, as native histograms, or as both. The
 #   buckets come first, and `or` keeps the other form from counting too.
 # * What cannot be measured has no series, so rules that need it stay silent. Other
@@ -161,7 +162,7 @@ groups:
         expr: >-
           max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
           unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
           or
@@ -270,7 +271,7 @@ groups:
         expr: >-
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
           unless on (cluster, member) (
-            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60
+            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
             unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
           )
         for: 1m
@@ -298,7 +299,7 @@ groups:
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
           and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
           unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
@@ -324,7 +325,7 @@ groups:
           min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
@@ -1290,13 +1291,15 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping.
+      # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
+      # takes the first sample for a change, so causes that never occurred must be left out.
       - alert: EtcdMemberStalling
         expr: >-
           max by (cluster, member) (sum without (cause) (
             last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
             or label_replace(
               changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+              and max_over_time(etcd_monitor_member_stalls_total[1h]) > 0
             , "across", "restarts", "", "")
           )) >= 3
         for: 5m

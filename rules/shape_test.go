@@ -175,13 +175,19 @@ func TestLabels(t *testing.T) {
 }
 
 // VictoriaMetrics does not have these functions of Prometheus, and vmalert does not start if a
-// rule uses one.
+// rule uses one. Its timestamp() ignores that a series has ended.
 func TestRulesSuitVictoriaMetrics(t *testing.T) {
 	unknown := regexp.MustCompile(`\b(histogram_count|histogram_sum|double_exponential_smoothing|info|max_of|min_of|ts_of_\w+|start_timestamp)\(`)
+	age := regexp.MustCompile(`\btimestamp\((\w+)\)(?: >= \d+ and (\w+))?`)
 	for _, file := range ruleFiles {
 		for _, r := range rulesOf(t, file) {
 			if f := unknown.FindString(r.Expr); f != "" {
 				t.Errorf("%s: %s%s uses %s)", file, r.Alert, r.Record, f)
+			}
+			for _, m := range age.FindAllStringSubmatch(r.Expr, -1) {
+				if m[1] != m[2] {
+					t.Errorf("%s: %s%s would see the age of a series that has ended: add `and %s`", file, r.Alert, r.Record, m[1])
+				}
 			}
 		}
 	}

@@ -43,7 +43,8 @@
 #   sample counts until the next one, so a single scrape around an election could outlast
 #   a `for` of one minute. Such rules pause while a sample is a minute old and differs
 #   from the one before:
-#     time() - timestamp(X) >= 60 unless X == last_over_time(X[5m] offset 2m)
+#     time() - timestamp(X) >= 60 and X unless X == last_over_time(X[5m] offset 2m)
+#   `and X` is for VictoriaMetrics, whose timestamp() also returns series that have ended.
 # * Histograms may be stored as classic buckets, as native histograms, or as both. The
 #   buckets come first, and `or` keeps the other form from counting too. Only
 #   histogram_count() could count the samples of a native histogram, and vmalert does not
@@ -133,7 +134,7 @@ spec:
               max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
-              time() - timestamp(etcd_server_has_leader) >= 60
+              time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
               unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
@@ -275,7 +276,7 @@ spec:
               )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
-              time() - timestamp(etcd_server_is_leader) >= 60
+              time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m

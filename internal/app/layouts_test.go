@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // The settings with which Prometheus stores histograms. Only the probes have an exponential
@@ -103,7 +104,7 @@ func TestSoakDashboardsInOtherLayouts(t *testing.T) {
 	}
 }
 
-// rulesWork checks that Prometheus or vmalert has evaluated the rules of both files without errors.
+// rulesWork checks that Prometheus or vmalert has evaluated the rules of all files without errors.
 func rulesWork(t *testing.T, url string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/api/v1/rules", nil)
@@ -134,8 +135,8 @@ func rulesWork(t *testing.T, url string) {
 			}
 		}
 	}
-	if len(files) != 2 {
-		t.Errorf("the rules are from %v, want both files", files)
+	if len(files) != len(rules.Names) {
+		t.Errorf("the rules are from %v, want all files", files)
 	}
 }
 
@@ -175,8 +176,7 @@ func TestSoakVictoriaMetrics(t *testing.T) {
 			return len(victoria.prometheus.query(`ALERTS{alertstate="firing",alertname="`+name+`"}`)) > 0
 		})
 	}
-	// VictoriaMetrics counts the first value of a counter as an increase, as the manual says.
-	same(`ALERTS{alertstate="firing",alertname!~"EtcdServerLeaderFlapping|.*FaultKnown"}`, "alertname", "severity", "cluster", "member", "instance")
+	same(`ALERTS{alertstate="firing",alertname!~".*FaultKnown"}`, "alertname", "severity", "cluster", "member", "instance")
 	rulesWork(t, vmalert)
 }
 

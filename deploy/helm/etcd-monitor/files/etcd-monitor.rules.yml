@@ -86,7 +86,7 @@ groups:
       - alert: EtcdQuorumLost
         expr: |-
           max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           ) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
         for: 1m
@@ -155,7 +155,7 @@ groups:
       - alert: EtcdNetworkPartition
         expr: |-
           max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 unless on («cluster:», member«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60
+            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
             unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
           )
         for: 1m
@@ -173,7 +173,7 @@ groups:
       - alert: EtcdNetworkPartition
         expr: |-
           max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
@@ -193,7 +193,7 @@ groups:
       - alert: EtcdNetworkPartition
         expr: |-
           min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
@@ -898,6 +898,7 @@ groups:
             last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
             or label_replace(
               changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+              and max_over_time(etcd_monitor_member_stalls_total[1h]) > 0
             , "across", "restarts", "", "")
           )) >= 3
         for: 5m

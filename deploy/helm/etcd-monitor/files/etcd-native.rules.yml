@@ -45,7 +45,7 @@ groups:
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             max by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60
+            time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60 and etcd_server_has_leader«selector:{SELECTOR}»
             unless etcd_server_has_leader«selector:{SELECTOR}» == last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[5m] offset 2m)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 1m
@@ -154,7 +154,7 @@ groups:
               ) > 1
             )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60
+            time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»
             unless etcd_server_is_leader«selector:{SELECTOR}» == last_over_time(etcd_server_is_leader«selector:{SELECTOR}»[5m] offset 2m)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 1m
