@@ -155,7 +155,7 @@ func (s *signs) writeRate() (writes, bytes float64) {
 // the network holds writes up, few get through.
 func isFlood(total *signs) bool {
 	writes, bytes := total.writeRate()
-	atOnce := total.writes.sum / max(1, total.to.Sub(total.from).Seconds())
+	atOnce := (total.writes.sum + total.unloggedWrites) / max(1, total.to.Sub(total.from).Seconds())
 	return atOnce >= 20 && (writes >= 2000 || writes >= 100 && bytes >= 2<<20)
 }
 

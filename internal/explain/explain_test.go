@@ -71,6 +71,7 @@ func TestIncidents(t *testing.T) {
 		"3.6-network-0":     {kind: "network"},
 		"3.7-large_reads-1": {kind: "large_reads", member: "m0", text: "/app/reports/"},
 		"3.5-writes-1":      {kind: "writes", text: "/app/status/"},
+		"3.7-writes-1":      {kind: "writes", text: "/app/status/"}, // Only here, etcd has sampled the traces.
 		"3.6-maintenance-0": {kind: "maintenance", member: "m2"},
 
 		// A process that is paused leaves the same lines as a slow link, or a slow disk for the WAL alone.

@@ -10,8 +10,9 @@ const (
 	joinWindow = 250 * time.Millisecond
 	// maxRecent limits the requests of a member that wait for further lines.
 	maxRecent = 128
-	// sampledFrom is the number of equal messages in a second after which etcd logs only every hundredth.
-	sampledFrom = 100
+	// After sampledFrom equal messages in a second, etcd logs only one of sampledEvery. The source is
+	// DefaultZapLoggerConfig in its client/pkg/logutil/zap.go.
+	sampledFrom, sampledEvery = 100, 100
 )
 
 // recentRequests is a queue of the requests of a member about which more lines may follow.
@@ -33,7 +34,12 @@ func (a *Analysis) join(m *member, line *request) {
 		q.second, q.inSecond = second, [statsLine + 1]int{}
 	}
 	q.inSecond[line.lines]++
-	a.sampled = a.sampled || q.inSecond[line.lines] >= sampledFrom && !line.end.IsZero()
+	if q.inSecond[line.lines] >= sampledFrom && !line.end.IsZero() {
+		a.sampled = true
+		if line.sampleable && q.inSecond[line.lines] > sampledFrom {
+			line.unlogged = sampledEvery - 1
+		}
+	}
 
 	for q.len > 0 && (q.len == maxRecent || line.end.Sub(q.at(0).end).Abs() > joinWindow) {
 		a.finishOldest(m)
@@ -82,7 +88,7 @@ func (r *request) merge(line *request) {
 	}
 	switch line.lines {
 	case traceLine:
-		r.steps = line.steps
+		r.steps, r.unlogged = line.steps, line.unlogged
 	case statsLine:
 		r.caller = append(r.caller[:0], line.caller...)
 	case applyLine:

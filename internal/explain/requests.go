@@ -44,6 +44,10 @@ type request struct {
 
 	applying time.Duration // how long a write was applied, if that was slow
 	steps    steps
+
+	// Since etcd 3.7, all traces have the same message, and so are sampled like other frequent lines.
+	sampleable bool
+	unlogged   int // the requests like this one that sampling has left out
 }
 
 // addRequestLine takes a line about a request, and reports whether it is one.
@@ -56,7 +60,7 @@ func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 	case string(e.Message) == "request stats":
 		r.readStats(e)
 	case string(e.Message) == "trace":
-		a.newTrace = true
+		a.newTrace, r.sampleable = true, true
 		r.readTrace(e, e.Text("operation"))
 	case bytes.HasPrefix(e.Message, []byte("trace[")):
 		_, name, _ := bytes.Cut(e.Message, []byte("] "))

@@ -23,6 +23,8 @@ type signs struct {
 	writes     load // all slow writes
 	bigWrites  load // large values, and deletions of many keys
 
+	unloggedWrites float64 // about the seconds of the slow writes that sampling has left out
+
 	firstRevision, lastRevision revisionAt
 
 	syncs, heartbeats, defrags, compactions tally
@@ -95,6 +97,7 @@ func (s *signs) addRequest(r *request, group string) {
 	}
 	if r.op == opWrite || r.op == opDelete {
 		s.writes.addRequest(r, group)
+		s.unloggedWrites += float64(r.unlogged) * r.took.Seconds()
 	}
 
 	switch worked := r.worked(); {
@@ -157,6 +160,7 @@ func (s *signs) merge(o *signs) {
 	s.addRevision(o.firstRevision)
 	s.addRevision(o.lastRevision)
 
+	s.unloggedWrites += o.unloggedWrites
 	s.traced += o.traced
 	s.readIndex += o.readIndex
 	s.elections += o.elections
