@@ -152,7 +152,7 @@ func TestSoakYear(t *testing.T) {
 		clusters := map[string]*store.Memory{}
 		for i := range 100 {
 			var hours []store.Point
-			for at := now.AddDate(-1, 0, 0); at.Before(now); at = at.Add(time.Hour) {
+			for at := now.AddDate(-1, 0, 0); !at.After(now); at = at.Add(time.Hour) {
 				hours = append(hours, busyPoint(at, random))
 			}
 			m := store.New(store.Options{Points: len(hours)})
