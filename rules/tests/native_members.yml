@@ -339,3 +339,14 @@ tests:
     promql_expr_test:
       - {eval_time: 25m, expr: 'changes(process_start_time_seconds[1h])', exp_samples: [{value: 4, labels: '{cluster="c",instance="1",job="etcd"}'}]}
       - {eval_time: 25m, expr: 'ALERTS{alertname="EtcdServerRestarting"}', exp_samples: []}
+
+  # At long scrape intervals, the gaps of the other test on learners become longer than the rule bridges.
+  - name: a learner that is scraped without a gap
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_is_learner{instance="10.0.0.1:2379",job="east"}', values: '1x60'}
+    promql_expr_test:
+      - eval_time: 1h
+        expr: ALERTS{alertname="EtcdServerLearnerStuck",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerLearnerStuck",alertstate="firing",cluster="east",instance="10.0.0.1:2379",severity="warning",origin="native",kind="learner_stuck",type="cluster_health"}'}
