@@ -1275,7 +1275,9 @@ groups:
           etcd_monitor:wal_fsync_seconds:p99
           > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           and on (cluster, member) (
-            etcd_monitor:wal_fsync_seconds:p99 offset 4m
+            min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
+            > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+            and etcd_monitor:wal_fsync_seconds:p99 offset 4m
             > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
           )

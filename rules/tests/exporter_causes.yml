@@ -70,3 +70,13 @@ tests:
       - eval_time: 16m
         expr: count(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
         exp_samples: [{value: 2}]
+
+  - name: a disk that is fast for a moment must be slow for five minutes again
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod"}', values: '1x20'}
+      - {series: 'etcd_monitor:wal_fsync_seconds:p99{cluster="prod",member="m1"}', values: '0.9x9 0.01 0.9x9'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 15m, expr: 'count_over_time(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}[5m30s])', exp_samples: []}
+      - {eval_time: 16m, expr: 'count(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
