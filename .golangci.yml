@@ -62,7 +62,7 @@ linters:
       static-msg: true
       msg-style: lowercased
       key-naming-case: snake
-      # Keys that every log line has; see internal/logging.
+      # Keys that every log line has; see internal/base/logging.
       forbidden-keys: [time, level, msg, caller]
   exclusions:
     presets: [std-error-handling]

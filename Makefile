@@ -19,7 +19,7 @@ P ?= 3
 TIMEOUT ?= 45m
 # The packages that `make test` tests, in this order: the longest first, so that none is
 # left at the end.
-PACKAGES ?= ./internal/app ./rules ./internal/observe ./cmd/etcd-monitor ./internal/remedy ./benchmark ./internal/store/sql ./internal/ops ./internal/testsupport/drill ./...
+PACKAGES ?= ./internal/run/app ./rules ./internal/collect/observe ./cmd/etcd-monitor ./internal/change/remedy ./benchmark ./internal/keep/store/sql ./internal/change/ops ./internal/testsupport/drill ./...
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 
@@ -166,7 +166,7 @@ dashboard-pictures: ## create the pictures of dashboards from the recorded scene
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
 
 page-pictures: tools ## create the pictures of pages from an hour of real data (needs chromium)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/app
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
 golden: ## rewrite golden files and generated documents; read the diff
 	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \
@@ -197,7 +197,7 @@ bench-compare: build ## compare the benchmark with etcd's own: CPU and throughpu
 		$(GO) run ./tools/benchcompare -etcd-benchmark "$$theirs" -rounds $(ROUNDS) -members $(MEMBERS) -tls=$(if $(TLS),true,false) -dir "$$dir"
 
 loadtest: ## measure the latency of the API, with a quorum and without (a minute, on an idle machine)
-	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/app
+	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/run/app
 
 drills: tools test-programs ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
 	ETCD_MONITOR_DRILLS=all $(TESTRUN) ./internal/testsupport/drill \

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 )
 
 // Limits beyond which something counts as a bottleneck. Package cause has those for the members' CPU

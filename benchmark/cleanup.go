@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
 )
 
 // maxDeleted is how many keys one request deletes. It blocks all other requests,

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // driver opens the connections of a run, keeps them on the right members, and

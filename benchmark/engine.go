@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/h2"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // The engines that send calls to etcd.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/membermetrics"
-	"github.com/etcd-monitor/etcd-monitor/internal/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
 // observer monitors the cluster under test: who leads, where connections may

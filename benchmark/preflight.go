@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/pushgateway"
 )
 
 // Gateway is a Pushgateway and its credentials.

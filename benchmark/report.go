@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // Schema identifies the JSON format of reports. A change that existing readers

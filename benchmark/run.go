@@ -15,7 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // run is one run, from the first observation of the cluster to the removal of its

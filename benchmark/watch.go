@@ -18,8 +18,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // watchedWrites writes keys whose values contain the number of the operation.

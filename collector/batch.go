@@ -10,13 +10,13 @@ package collector
 //  1. The scrape joins the open batch (this file). A batch closes when it begins, observes the
 //     clusters once, and encodes one response for all its scrapes. So the cost depends on the
 //     number of batches, which awaitTurn limits, and not on the number of scrapes.
-//  2. The batch asks each cluster for its next round (internal/observe/rounds.go). The same rule
+//  2. The batch asks each cluster for its next round (internal/collect/observe/rounds.go). The same rule
 //     applies there, because /probe, the API and the timers want rounds too, and etcd must not
 //     get more requests for that. Only a scrape whose time ends before that round can begin gets
 //     the answers so far of a running one. And if its time is too short to prove a quorum lost, the
-//     quorum is that of a round up to five seconds before (internal/fleet/quorum.go).
+//     quorum is that of a round up to five seconds before (internal/run/fleet/quorum.go).
 //
-// In a large fleet, the batch does not ask all clusters in the same instant (internal/fleet/pace.go).
+// In a large fleet, the batch does not ask all clusters in the same instant (internal/run/fleet/pace.go).
 // That merges nothing: it keeps the wait for our own CPU out of the members' latency.
 
 import (
@@ -27,7 +27,7 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // maxBatchInterval is the longest time between the starts of two batches while the first one

@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors/version"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 var (

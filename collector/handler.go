@@ -12,8 +12,8 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/compress"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/compress"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 const (

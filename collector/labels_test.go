@@ -14,9 +14,9 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // A site that chose one of our labels would get it twice on a series, and lose the whole scrape.

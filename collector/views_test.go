@@ -8,10 +8,10 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Helpers to write down views: each takes what the endpoints of a cluster

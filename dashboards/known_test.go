@@ -58,7 +58,7 @@ func loadKnown(t *testing.T) known {
 		t.Fatal(err)
 	}
 	pushed := regexp.MustCompile(`"(etcd_monitor_(?:benchmark|census)_\w+)"(?:, (?:help: )?"[^"]*", (?:label: )?"(\w*)")?`)
-	for _, file := range append(files, "../internal/census/metrics.go") {
+	for _, file := range append(files, "../internal/collect/census/metrics.go") {
 		for _, m := range pushed.FindAllStringSubmatch(text(t, file), -1) {
 			k.metrics[m[1]] = metric{kind: "gauge", labels: words("cluster type job " + m[2])}
 		}

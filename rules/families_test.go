@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
 // scrapedBy returns the scraped metrics that the rules of a file read. Those that only the warning

@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 )
 
 //go:embed *.rules.yml alertmanager.yml templates/*.tmpl

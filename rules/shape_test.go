@@ -381,7 +381,7 @@ func TestMetricsExist(t *testing.T) {
 	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z0-9_]+)` \\| (?:gauge|counter|histogram|summary)").FindAllStringSubmatch(read(t, "../docs/metrics.md"), -1) {
 		known[m[1]] = true
 	}
-	for _, m := range regexp.MustCompile(`"(etcd_monitor_(?:benchmark|census)_[a-z0-9_]+)"`).FindAllStringSubmatch(read(t, "../benchmark/push.go")+read(t, "../internal/census/metrics.go"), -1) {
+	for _, m := range regexp.MustCompile(`"(etcd_monitor_(?:benchmark|census)_[a-z0-9_]+)"`).FindAllStringSubmatch(read(t, "../benchmark/push.go")+read(t, "../internal/collect/census/metrics.go"), -1) {
 		known[m[1]] = true
 	}
 	all := rulesOf(t, exporterRules)

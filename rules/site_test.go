@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )

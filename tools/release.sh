@@ -48,7 +48,7 @@ licenses() {
     # It warns of every package with assembly, so its output is of interest only if it fails.
     GOROOT=$(go env GOROOT) GOOS=$os GOARCH=amd64 CGO_ENABLED=0 "$tool" save ./cmd/... \
       --ignore github.com/etcd-monitor/etcd-monitor --save_path "$dir" 2>"$work/log" || { tail "$work/log" >&2 && exit 1; }
-    cp internal/api/page/static/*.LICENSE.txt "$dir"
+    cp internal/show/api/page/static/*.LICENSE.txt "$dir"
 
     # The standard library has the same licence as this module. The file in GOROOT depends on how Go
     # was installed: distributions move it, and on GitHub's runners it is executable.

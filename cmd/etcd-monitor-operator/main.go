@@ -20,10 +20,10 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/logging"
-	"github.com/etcd-monitor/etcd-monitor/internal/operator"
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/operator"
 )
 
 func main() {

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cause"
-	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
-	"github.com/etcd-monitor/etcd-monitor/internal/explain"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/incident"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"

@@ -14,14 +14,14 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
-	"github.com/etcd-monitor/etcd-monitor/internal/diagnose"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
 // Exit codes of a diagnosis, in addition to the common ones.

@@ -13,9 +13,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"golang.org/x/term"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/explain"
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 )
 
 // explainFlags are the flags and arguments of explain.

@@ -133,7 +133,7 @@ var startsProgram = regexp.MustCompile(`Exec\w+=|ARGS="|^\tbin/|^# {2,}(etcd-mon
 func (f *lineFinder) inFiles(t *testing.T) []shownLine {
 	var lines []shownLine
 	action := regexp.MustCompile(`\{\{.*?\}\}`)
-	shown := regexp.MustCompile(`^(deploy|rules|dashboards|internal/api|config\.example).*\.(ya?ml|service|timer|mk|txt|tpl|tmpl|html|json)$`)
+	shown := regexp.MustCompile(`^(deploy|rules|dashboards|internal/show/api|config\.example).*\.(ya?ml|service|timer|mk|txt|tpl|tmpl|html|json)$`)
 	for _, file := range productFiles(t, shown) {
 		text := strings.Split(action.ReplaceAllString(fileText(t, filepath.Join(repo, file)), "$$VALUE"), "\n")
 		for i, line := range text {

@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/spf13/cobra"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 

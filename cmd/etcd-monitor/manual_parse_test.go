@@ -14,8 +14,8 @@ import (
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 var (

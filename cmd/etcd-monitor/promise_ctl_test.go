@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 

@@ -15,19 +15,19 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/census"
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
-	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
-	"github.com/etcd-monitor/etcd-monitor/internal/explain"
-	"github.com/etcd-monitor/etcd-monitor/internal/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/recovery"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
-	"github.com/etcd-monitor/etcd-monitor/internal/wiring"
 )
 
 // jsonCommand is a command of ctl that prints JSON, with an example of its use.
@@ -119,7 +119,7 @@ var jsonCommands = []jsonCommand{
 
 // promisedElsewhere has the commands that print JSON which another test records, with its package.
 var promisedElsewhere = map[string]string{
-	"benchmark": "benchmark", "diagnose": "internal/diagnose", "explain": "cmd/etcd-monitor", "export": "internal/store/sql",
+	"benchmark": "benchmark", "diagnose": "internal/show/diagnose", "explain": "cmd/etcd-monitor", "export": "internal/keep/store/sql",
 	"check prometheus": "cmd/etcd-monitor",
 }
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )

@@ -11,14 +11,14 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/remedy"
-	"github.com/etcd-monitor/etcd-monitor/internal/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/store/sql"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // exitUntested is the exit code if a policy could not be tested.

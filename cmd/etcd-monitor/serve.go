@@ -20,12 +20,12 @@ import (
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/etcd-monitor/etcd-monitor/collector"
-	"github.com/etcd-monitor/etcd-monitor/internal/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
-	"github.com/etcd-monitor/etcd-monitor/internal/logging"
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 )
 
 const defaultListen = ":8080"

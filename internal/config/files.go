@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 // readFile reads a file that a key names. Its errors do not name the file, because the

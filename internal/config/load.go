@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 // Load reads the configuration file at path, if any, and combines it with flags and

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 // MaxFile is the maximum size of a file, in bytes.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
 // prometheusKeys describe the Prometheus that we stand in. The exporter and all that is rendered follow them.

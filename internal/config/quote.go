@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 // userinfo matches everything before the last @ of a URL or of user:password@host. The last

@@ -53,11 +53,11 @@ func TestGuidesNamePathsThatExist(t *testing.T) {
 
 func TestMissingPaths(t *testing.T) {
 	for text, want := range map[string]string{
-		"`internal/ctl`, `internal/ctl/<name>.go`, `internal/config/keys_*.go`, `/metrics`": "",
-		"`internal/ctl/cas.go`, then `batch.go`":                                            "",
-		"`internal/ctl/cas.go`\n## Next section\n`batch.go`":                                "batch.go",
-		"`internal/none`, `none/cas.go`, `internal/ctl/none_*.go`":                          "internal/none none/cas.go internal/ctl/none_*.go",
-		"```text\ngo test ./internal/ctl ./none -update\n```":                               "./none",
+		"`internal/change/ctl`, `internal/change/ctl/<name>.go`, `internal/config/keys_*.go`, `/metrics`": "",
+		"`internal/change/ctl/cas.go`, then `batch.go`":                                                   "",
+		"`internal/change/ctl/cas.go`\n## Next section\n`batch.go`":                                       "batch.go",
+		"`internal/none`, `none/cas.go`, `internal/change/ctl/none_*.go`":                                 "internal/none none/cas.go internal/change/ctl/none_*.go",
+		"```text\ngo test ./internal/change/ctl ./none -update\n```":                                      "./none",
 	} {
 		if got := strings.Join(missingPaths(t, text), " "); got != want {
 			t.Errorf("%s: %q are missing, want %q", text, got, want)

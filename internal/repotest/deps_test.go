@@ -96,7 +96,7 @@ func TestProductHasNoServer(t *testing.T) {
 // Only the operator needs client-go, which is as large as the rest of the exporter.
 func TestExporterHasNoKubernetes(t *testing.T) {
 	for path := range strings.Lines(string(goList(t, "-deps", "./cmd/etcd-monitor"))) {
-		for _, library := range []string{"k8s.io/client-go", "k8s.io/apimachinery", "k8s.io/api", module + "/api", module + "/internal/operator"} {
+		for _, library := range []string{"k8s.io/client-go", "k8s.io/apimachinery", "k8s.io/api", module + "/api", module + "/internal/run/operator"} {
 			if within(strings.TrimSpace(path), library) {
 				t.Errorf("the exporter depends on %s", path)
 			}

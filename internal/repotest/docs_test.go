@@ -63,8 +63,8 @@ var otherFlags = regexp.MustCompile(`^(collector\.[a-z]+$|web\.(listen-address|c
 // Metrics and flags that a document names must exist. This works because the code
 // has their names as whole literals.
 func TestDocumentsNameWhatExists(t *testing.T) {
-	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/census") + source(t, "internal/operator")
-	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/ctl") + source(t, "internal/config")
+	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/collect/census") + source(t, "internal/run/operator")
+	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/change/ctl") + source(t, "internal/config")
 	for name, text := range documents(t) {
 		for _, found := range metric.FindAllString(text, -1) {
 			if found != "etcd_monitor_build_info" && !strings.Contains(metrics, `"`+suffix.ReplaceAllString(found, "")+`"`) {

@@ -55,7 +55,7 @@ func TestDependenciesAreListed(t *testing.T) {
 // next to them and in the release archives.
 func TestScriptsAreListed(t *testing.T) {
 	listed, archives := read(t, "docs/dependencies.md")+read(t, "tools/licenses/table.md.tmpl"), read(t, "tools/release.sh")
-	scripts, err := filepath.Glob("internal/api/page/static/*.min.js")
+	scripts, err := filepath.Glob("internal/show/api/page/static/*.min.js")
 	if err != nil || len(scripts) != 2 {
 		t.Fatalf("%v, %v", scripts, err)
 	}
@@ -64,7 +64,7 @@ func TestScriptsAreListed(t *testing.T) {
 		if n := len(regexp.MustCompile(`(?m)\| `+name+`, a script of the page \| [0-9.]+ \| \S+ \|$`).FindAllString(listed, -1)); n != 2 {
 			t.Errorf("%s is not in docs/dependencies.md and tools/licenses/table.md.tmpl", name)
 		}
-		if read(t, "internal/api/page/static/"+name+".LICENSE.txt") == "" || !strings.Contains(archives, "page/static/*.LICENSE.txt") {
+		if read(t, "internal/show/api/page/static/"+name+".LICENSE.txt") == "" || !strings.Contains(archives, "page/static/*.LICENSE.txt") {
 			t.Errorf("%s is distributed without its licence", name)
 		}
 	}

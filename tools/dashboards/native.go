@@ -1,6 +1,6 @@
 package main
 
-import "github.com/etcd-monitor/etcd-monitor/internal/promql"
+import "github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 
 // native uses only etcd's own metrics, and works without etcd-monitor. Members
 // are identified by instance, and clusters by the label cluster if there is one,

@@ -152,8 +152,8 @@ func TestElectionsNamesTestsThatExist(t *testing.T) {
 func TestElectionsNeedAReason(t *testing.T) {
 	l := lab{t, t.TempDir()}
 	for line, want := range map[string]string{
-		"internal/app TestA":             "elections:2: want a directory, a test and the reason",
-		"internal/app TestA/b it elects": "elections:2: TestA/b is a subtest",
+		"internal/run/app TestA":             "elections:2: want a directory, a test and the reason",
+		"internal/run/app TestA/b it elects": "elections:2: TestA/b is a subtest",
 	} {
 		l.write("elections", "# a comment\n"+line)
 		if _, err := readElections(filepath.Join(l.dir, "elections")); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,6 +1,6 @@
 {{/*
 The labels of a site. The rules, templates and dashboards in files/ are forms: PromQL's parser has put
-a slot wherever sites differ. This fills them as internal/promql/site.go does, and a test compares the two.
+a slot wherever sites differ. This fills them as internal/base/promql/site.go does, and a test compares the two.
 */}}
 
 {{/* config.prometheus with its defaults, as YAML. The schema has checked the names of its labels. */}}

@@ -1,0 +1,52 @@
+package kubernetes
+
+import "github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+
+// Binding names an object that another one is deleted after, although it has no owner reference to it.
+// It is zero if there is none, or if the value is encrypted.
+type Binding struct {
+	Namespace, Name string
+	UID             string // may be empty
+}
+
+// ClaimOf returns spec.claimRef of a PersistentVolume.
+func ClaimOf(volume []byte) Binding {
+	if message, isProtobuf := protobufMessage(volume); isProtobuf {
+		claim := wire.Find(wire.Find(message, 2).Bytes, 4).Bytes
+		return Binding{
+			Namespace: string(wire.Find(claim, 2).Bytes),
+			Name:      string(wire.Find(claim, 3).Bytes),
+			UID:       string(wire.Find(claim, 4).Bytes),
+		}
+	}
+
+	claim := member(member(volume, "spec"), "claimRef")
+	return Binding{
+		Namespace: string(unquoted(member(claim, "namespace"))),
+		Name:      string(unquoted(member(claim, "name"))),
+		UID:       string(unquoted(member(claim, "uid"))),
+	}
+}
+
+// AccountOf returns the ServiceAccount whose token is in a Secret. Its namespace is that of the Secret,
+// and is left empty.
+func AccountOf(secret []byte) Binding {
+	return Binding{
+		Name: annotation(secret, "kubernetes.io/service-account.name"),
+		UID:  annotation(secret, "kubernetes.io/service-account.uid"),
+	}
+}
+
+func annotation(value []byte, name string) string {
+	message, isProtobuf := protobufMessage(value)
+	if !isProtobuf {
+		return string(unquoted(member(member(member(value, "metadata"), "annotations"), name)))
+	}
+
+	for f := range wire.Fields(wire.Find(message, 1).Bytes) {
+		if f.Number == 12 && string(wire.Find(f.Bytes, 1).Bytes) == name {
+			return string(wire.Find(f.Bytes, 2).Bytes)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,108 @@
+package cascade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// DirectWrite is the advice for every write to the keys of Kubernetes.
+const DirectWrite = "The objects are written directly to etcd. That bypasses the API server's authorization, validation, " +
+	"admission webhooks and policies, resource quotas and audit log. What controllers deleted outside etcd, such as " +
+	"load balancers, DNS records and disks, does not come back"
+
+// Sensitive returns the objects that can revive access which was revoked. Tokens of a ServiceAccount
+// are valid again once it has its old UID.
+func Sensitive(objects []Object) []Object {
+	return filter(objects, func(o Object) bool {
+		return o.Resource == kubernetes.Secrets || o.Resource == accounts ||
+			slices.Contains([]string{"rbac.authorization.k8s.io", "oauth.openshift.io", "user.openshift.io"}, o.Resource.Group)
+	})
+}
+
+func filter(objects []Object, keep func(Object) bool) []Object {
+	return slices.DeleteFunc(slices.Clone(objects), func(o Object) bool { return !keep(o) })
+}
+
+func (p *planner) advice(objects []Object, before int64) []string {
+	advice := []string{DirectWrite}
+	about := func(text string, keep func(Object) bool) {
+		if found := filter(objects, keep); len(found) > 0 {
+			advice = append(advice, "For "+list(found)+": "+text)
+		}
+	}
+
+	advice = append(advice, allocationAdvice(objects)...)
+	for _, o := range objects {
+		if risk := p.risk(o); risk != "" {
+			advice = append(advice, fmt.Sprintf("With --force, %s comes back although %s", o.Name, risk))
+		}
+	}
+
+	about("etcd does not show whether the data still exist. The reclaim policy Delete removes the disk, "+
+		"and a volume that was retained may be bound to another claim",
+		func(o Object) bool { return o.Resource == claims || o.Resource == volumes })
+	about("a Pod comes back with its old status and address, which another Pod may have by now",
+		func(o Object) bool { return o.Resource == pods })
+	about("the deletionTimestamp and the owners of encrypted objects cannot be read. If one had a finalizer, or its owner is missing, it may be deleted again",
+		func(o Object) bool { return o.EncryptionKey != "" })
+	about("the value is neither protobuf nor JSON with a UID, so its deletionTimestamp and its owners are unknown, and it may be deleted again",
+		func(o Object) bool { return o.EncryptionKey == "" && o.UID == "" })
+	about("the operator of the CRD may create these anew before they are written. Stop it until this command has finished",
+		func(o Object) bool { return slices.ContainsFunc(p.missing.ownersOf(o), p.awaitsDefinition) })
+	about("the garbage collector begins to watch a new CRD within 30 s, and may delete these if it sees their dependents first. "+
+		"To prevent that, restart kube-controller-manager before you go on, which empties its cache of deleted owners", p.racesWithDiscovery())
+
+	if found := p.encryptedNeighbours(objects, before); len(found) > 0 {
+		advice = append(advice, fmt.Sprintf("Also missing, but left out because the owners of encrypted objects are unknown: %s. Select each by name, as in %s",
+			list(found), flagsFor(found[0].Name)))
+	}
+	return advice
+}
+
+// racesWithDiscovery selects the objects for which no pause between stages is long enough.
+func (p *planner) racesWithDiscovery() func(Object) bool {
+	isOwner := map[string]bool{}
+	for _, o := range p.missing.byName {
+		for _, owner := range p.missing.ownersOf(o) {
+			isOwner[owner.Key] = true
+		}
+	}
+	return func(o Object) bool { return isOwner[o.Key] && len(o.Owners) > 0 && p.awaitsDefinition(o) }
+}
+
+// allocationAdvice names what the Services had.
+func allocationAdvice(objects []Object) []string {
+	found := filter(objects, func(o Object) bool {
+		return o.Resource == services && (len(o.Allocations) > 0 || o.EncryptionKey != "")
+	})
+	if len(found) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("For %s: a Service keeps its old address and node ports (the first: %s). The API server has released them, and can give them "+
+		"to another Service until it notices, which takes up to 3 minutes", list(found), cmp.Or(strings.Join(found[0].Allocations, ", "), "encrypted"))}
+}
+
+// encryptedNeighbours returns the encrypted objects that may have been dependents: they existed
+// before the deletion, in a namespace of the group, and are missing now.
+func (p *planner) encryptedNeighbours(objects []Object, before int64) []Object {
+	inGroup, inNamespace := keysOf(p.members), map[string]bool{}
+	for _, o := range objects {
+		if o.Resource != kubernetes.Secrets && o.Resource != configMaps && o.Resource != namespaces {
+			inNamespace[o.Namespace] = true
+		}
+	}
+
+	var found []Object
+	for _, o := range cmp.Or(p.Backup, p.Cluster).stateAt(p.Plane, before).byName {
+		_, exists := p.live.byName[o.Name]
+		if o.EncryptionKey != "" && inNamespace[o.Namespace] && !exists && !inGroup[o.Key] {
+			found = append(found, o)
+		}
+	}
+	slices.SortFunc(found, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
+	return found
+}

@@ -1,0 +1,95 @@
+package cascade
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// keyUse is what a cluster shows of the encryption of one resource. The name of a key says nothing
+// about other resources, as each can have its own providers.
+type keyUse struct {
+	live   map[string]bool // the keys of the objects that exist; "" for those that are not encrypted
+	newest Version         // the last value that was written, even if it has been deleted since
+}
+
+// CheckEncryption refuses objects that the API server may be unable to decrypt, since one of them
+// makes every list of its resource fail. With force, it only warns.
+//
+// A key is seen in use if an object of the same resource has it now. If all of those were deleted,
+// it is enough that the last value that was written since the cluster's last compaction has it.
+// An older one may be from before a rotation, and a backup proves nothing.
+func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []Object, force bool) (advice, refusals []string) {
+	uses := keyUses(cluster, plane)
+	byKey := map[string][]Object{}
+	for _, o := range objects {
+		id := o.Resource.String() + " " + o.EncryptionKey
+		byKey[id] = append(byKey[id], o)
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(byKey)) {
+		resource, key := byKey[id][0].Resource, byKey[id][0].EncryptionKey
+		use := uses[resource]
+		how := fmt.Sprintf("encrypted with the key %q", key)
+		if key == "" {
+			how = "not encrypted"
+		}
+		subject := fmt.Sprintf("%s (%s)", how, list(byKey[id]))
+
+		switch {
+		case use.live[key] && strings.HasPrefix(key, "kms:v1:"):
+			advice = append(advice, "Some values are "+subject+". That provider is in use, but KMS v1 does not store which key of the KMS it used: that key must still exist")
+		case use.live[key], key == "" && len(use.live) == 0 && use.newest.EncryptionKey == "":
+		case len(use.live) == 0 && use.newest.Revision > cluster.Compacted && use.newest.EncryptionKey == key:
+			advice = append(advice, fmt.Sprintf("Some values are %s. No existing object shows that this is still in use, but it was for the last write of %s, at revision %d. "+
+				"Do not go on if the API server's encryption configuration has changed since", subject, resource, use.newest.Revision))
+		case force:
+			advice = append(advice, "Some "+unseen(subject, resource, use)+". If that happens, delete their keys with etcdctl")
+		default:
+			remedy := ". Use --force if the encryption configuration of every API server still has it"
+			if len(use.live) == 0 {
+				remedy += fmt.Sprintf(", or create any object of the resource %s, which shows the key in use, and repeat this command", resource)
+			}
+			refusals = append(refusals, "some "+unseen(subject, resource, use)+remedy)
+		}
+	}
+	return advice, refusals
+}
+
+func unseen(subject string, resource kubernetes.Resource, use keyUse) string {
+	var inUse []string
+	for _, key := range slices.Sorted(maps.Keys(use.live)) {
+		inUse = append(inUse, fmt.Sprintf("%q", cmp.Or(key, "identity")))
+	}
+	return fmt.Sprintf("values are %s, which is not seen in use (in use: %s). If the API server cannot read one of them, it cannot list any %s",
+		subject, cmp.Or(strings.Join(inUse, ", "), "unknown"), resource)
+}
+
+func keyUses(cluster *History, plane kubernetes.ControlPlane) map[kubernetes.Resource]keyUse {
+	uses := map[kubernetes.Resource]keyUse{}
+	for key, versions := range cluster.Keys {
+		name, isObject := plane.Name(key)
+		if !isObject {
+			continue
+		}
+
+		use := uses[name.Resource]
+		if use.live == nil {
+			use.live = map[string]bool{}
+		}
+		if now, exists := cluster.At(key, never); exists {
+			use.live[now.EncryptionKey] = true
+		}
+		for _, v := range versions {
+			if !v.Deleted && v.Revision > use.newest.Revision {
+				use.newest = v
+			}
+		}
+		uses[name.Resource] = use
+	}
+	return uses
+}

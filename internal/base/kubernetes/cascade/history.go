@@ -1,0 +1,201 @@
+// Package cascade finds out from the history in etcd what the deletion of a Kubernetes object took
+// with it, and in which order that can be written back. It makes no calls and keeps no values.
+package cascade
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// Version is what matters here of one revision of a key.
+type Version struct {
+	Revision int64
+	Created  int64 // the revision that created the key
+	Deleted  bool  // it is a tombstone
+	Leased   bool
+	kubernetes.Metadata
+	EncryptionKey string             // empty if the value is not encrypted
+	Allocations   []string           // of a Service
+	Binding       kubernetes.Binding // of a PersistentVolume or a Secret
+}
+
+// History is the content of a database.
+type History struct {
+	// Keys has the versions of each key, the oldest first.
+	Keys map[string][]Version
+	// Revision is the latest revision, and Compacted the oldest whose state is complete.
+	Revision, Compacted int64
+
+	gap gap // only in a timeline
+}
+
+// Add records a revision of a key. Revisions must be added in their order.
+func (h *History) Add(key string, value []byte, v Version) {
+	if !v.Deleted {
+		v.Metadata, v.EncryptionKey = kubernetes.ParseMetadata(value), kubernetes.EncryptionKey(value)
+		switch {
+		case strings.Contains(key, "/services/specs/"):
+			v.Allocations = kubernetes.Allocations(value)
+		case strings.Contains(key, "/persistentvolumes/"):
+			v.Binding = kubernetes.ClaimOf(value)
+		case strings.Contains(key, "/secrets/"):
+			v.Binding = kubernetes.AccountOf(value)
+		}
+	}
+
+	if h.Keys == nil {
+		h.Keys = map[string][]Version{}
+	}
+	h.Keys[key] = append(h.Keys[key], v)
+}
+
+// At returns the version that a key had at a revision. ok is false if it did not exist.
+func (h *History) At(key string, revision int64) (v Version, ok bool) {
+	for _, v := range slices.Backward(h.Keys[key]) {
+		if v.Revision <= revision {
+			return v, !v.Deleted
+		}
+	}
+	return Version{}, false
+}
+
+// Object is a version of an object.
+type Object struct {
+	Key string
+	kubernetes.Name
+	Version
+}
+
+// The resources that have rules of their own.
+var (
+	namespaces  = kubernetes.Resource{Name: "namespaces"}
+	pods        = kubernetes.Resource{Name: "pods"}
+	events      = kubernetes.Resource{Name: "events"}
+	services    = kubernetes.Resource{Name: "services"}
+	endpoints   = kubernetes.Resource{Name: "endpoints"}
+	claims      = kubernetes.Resource{Name: "persistentvolumeclaims"}
+	volumes     = kubernetes.Resource{Name: "persistentvolumes"}
+	configMaps  = kubernetes.Resource{Name: "configmaps"}
+	accounts    = kubernetes.Resource{Name: "serviceaccounts"}
+	definitions = kubernetes.Resource{Name: "customresourcedefinitions", Group: "apiextensions.k8s.io"}
+)
+
+// containers returns the namespace and the CRD that an object would be deleted with. The CRD does
+// not exist if the resource is built in, or served by an aggregated API server.
+func containers(n kubernetes.Name) []kubernetes.Name {
+	var found []kubernetes.Name
+	if n.Namespace != "" {
+		found = append(found, kubernetes.Name{Resource: namespaces, Name: n.Namespace})
+	}
+	if strings.Contains(n.Resource.Group, ".") {
+		found = append(found, kubernetes.Name{Resource: definitions, Name: n.Resource.String()})
+	}
+	return found
+}
+
+func (o Object) isContainer() bool { return o.Resource == namespaces || o.Resource == definitions }
+
+// boundTo returns the object that Kubernetes deletes this one after, although that does not own it.
+func (o Object) boundTo() (name kubernetes.Name, bound bool) {
+	switch o.Resource {
+	case endpoints:
+		name = kubernetes.Name{Resource: services, Namespace: o.Namespace, Name: o.Name.Name}
+	case volumes:
+		name = kubernetes.Name{Resource: claims, Namespace: o.Binding.Namespace, Name: o.Binding.Name}
+	case kubernetes.Secrets:
+		name = kubernetes.Name{Resource: accounts, Namespace: o.Namespace, Name: o.Binding.Name}
+	}
+	return name, name.Name != ""
+}
+
+// boundToNamesake reports whether the object is bound to one that has the name of another, but not its UID.
+func (o Object) boundToNamesake(other Object) bool {
+	name, _ := o.boundTo()
+	return name == other.Name && o.Binding.UID != "" && other.UID != "" && o.Binding.UID != other.UID
+}
+
+// parents returns the objects that take this one with them without an owner reference.
+func (o Object) parents() []kubernetes.Name {
+	if name, bound := o.boundTo(); bound {
+		return append(containers(o.Name), name)
+	}
+	return containers(o.Name)
+}
+
+// identity is what an owner reference is matched by: the UID, or for an object whose UID cannot be
+// read, because it is encrypted or in an unknown format, its name and the plural of its kind.
+type identity struct{ uid, resource, namespace, name string }
+
+func (o Object) identity() identity {
+	if o.UID != "" {
+		return identity{uid: o.UID}
+	}
+	return identity{resource: o.Resource.Name, namespace: o.Namespace, name: o.Name.Name}
+}
+
+// owners returns every identity that an owner of the object can have.
+func (o Object) owners() []identity {
+	var found []identity
+	for _, owner := range o.Owners {
+		found = append(found, identity{uid: owner.UID}, identity{resource: plural(owner.Kind), name: owner.Name})
+		if o.Namespace != "" {
+			found = append(found, identity{resource: plural(owner.Kind), namespace: o.Namespace, name: owner.Name})
+		}
+	}
+	return found
+}
+
+// plural returns the usual name of the resource of a kind.
+func plural(kind string) string {
+	kind = strings.ToLower(kind)
+	switch {
+	case strings.HasSuffix(kind, "s"):
+		return kind + "es"
+	case strings.HasSuffix(kind, "y") && !strings.HasSuffix(kind, "ay"):
+		return kind[:len(kind)-1] + "ies"
+	}
+	return kind + "s"
+}
+
+// replaceable reports whether the object is a Pod that its controller creates anew.
+func (o Object) replaceable() bool { return o.Resource == pods && o.controlled() }
+
+func (o Object) controlled() bool {
+	return slices.ContainsFunc(o.Owners, func(owner kubernetes.Owner) bool { return owner.Controller })
+}
+
+// state is the objects that exist at one time.
+type state struct {
+	byName     map[kubernetes.Name]Object
+	byIdentity map[identity]Object
+}
+
+func newState() state {
+	return state{byName: map[kubernetes.Name]Object{}, byIdentity: map[identity]Object{}}
+}
+
+func (h *History) stateAt(plane kubernetes.ControlPlane, revision int64) state {
+	s := newState()
+	for key := range h.Keys {
+		v, exists := h.At(key, revision)
+		if name, isObject := plane.Name(key); exists && isObject {
+			s.add(Object{Key: key, Name: name, Version: v})
+		}
+	}
+	return s
+}
+
+func (s state) add(o Object) { s.byName[o.Name], s.byIdentity[o.identity()] = o, o }
+
+// ownersOf returns those owners of an object that are in this state.
+func (s state) ownersOf(o Object) []Object {
+	var found []Object
+	for _, id := range o.owners() {
+		if owner, ok := s.byIdentity[id]; ok {
+			found = append(found, owner)
+		}
+	}
+	return found
+}

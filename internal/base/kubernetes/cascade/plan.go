@@ -1,0 +1,221 @@
+package cascade
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// planner compares the objects of a group with the cluster.
+type planner struct {
+	Request
+	selection selection
+	members   []Object
+	live      state // of the cluster
+	missing   state // what will be written
+
+	// allocated has the Service that has each address and node port now.
+	allocated map[string]kubernetes.Name
+	// leftOut has the objects that cannot come back, by the reason.
+	leftOut map[string][]Object
+}
+
+func newPlanner(r Request, s selection, members []Object) *planner {
+	p := &planner{
+		Request: r, selection: s, members: members,
+		live: r.Cluster.stateAt(r.Plane, never), missing: newState(), leftOut: map[string][]Object{}, allocated: map[string]kubernetes.Name{},
+	}
+	for _, o := range p.live.byName {
+		for _, allocation := range o.Allocations {
+			p.allocated[allocation] = o.Name
+		}
+	}
+	return p
+}
+
+// plan fills a choice. before is the last revision before the deletion.
+func (p *planner) plan(c *Choice, before int64) {
+	var objects []Object
+	var replaced int
+	for _, o := range p.members {
+		now, exists := p.live.byName[o.Name]
+		switch {
+		case p.selection.replaced(o):
+			replaced, c.LeftOut = replaced+1, append(c.LeftOut, o)
+		case exists && now.Terminating:
+			p.leaveOut(o, p.terminatingWith(o))
+		case exists:
+			c.Existing = append(c.Existing, o)
+		default:
+			objects = append(objects, o)
+			p.missing.add(o)
+		}
+	}
+	objects = p.withoutDoomed(objects)
+	if replaced > 0 {
+		c.Advice = append(c.Advice, fmt.Sprintf("Pods that have a controller are left out (%d): it creates new ones", replaced))
+	}
+
+	var reasons []string
+	for _, reason := range slices.Sorted(maps.Keys(p.leftOut)) {
+		c.LeftOut = append(c.LeftOut, p.leftOut[reason]...)
+		reasons = append(reasons, fmt.Sprintf("%s cannot come back, because %s", list(p.leftOut[reason]), reason))
+	}
+
+	// If nothing can come back, the reasons are why the command fails.
+	if len(objects) == 0 {
+		c.Refusals = append(c.Refusals, firstReasons(reasons)...)
+		return
+	}
+	for _, reason := range firstReasons(reasons) {
+		c.Advice = append(c.Advice, "Left out: "+reason)
+	}
+
+	c.Stages, c.Sensitive = p.stages(objects), Sensitive(objects)
+	c.Advice = append(c.Advice, p.advice(objects, before)...)
+	advice, refusals := CheckEncryption(p.Cluster, p.Plane, objects, p.Force)
+	c.Advice, c.Refusals = append(c.Advice, advice...), slices.Concat(c.Refusals, refusals, p.stillCollected())
+}
+
+func (p *planner) leaveOut(o Object, reason string) {
+	p.leftOut[reason] = append(p.leftOut[reason], o)
+}
+
+// withoutDoomed leaves out what would be deleted again or do harm, and then what depends on that.
+func (p *planner) withoutDoomed(objects []Object) []Object {
+	for count := -1; count != len(objects); {
+		count = len(objects)
+		objects = slices.DeleteFunc(objects, func(o Object) bool {
+			reason := p.obstacle(o)
+			if reason != "" {
+				p.leaveOut(o, reason)
+				delete(p.missing.byName, o.Name)
+				delete(p.missing.byIdentity, o.identity())
+			}
+			return reason != ""
+		})
+	}
+	return objects
+}
+
+// obstacle returns why an object cannot come back, or "".
+func (p *planner) obstacle(o Object) string {
+	for _, name := range containers(o.Name) {
+		now, exists := p.live.byName[name]
+		_, returns := p.missing.byName[name]
+		switch {
+		case now.Terminating:
+			return p.terminating(name)
+		case !exists && !returns && p.isNeeded(name):
+			return fmt.Sprintf("%s does not exist: bring it back with %s, or create it and repeat this command", name, flagsFor(name))
+		}
+	}
+	if risk := p.risk(o); risk != "" && !p.Force {
+		return risk + ", or use --force"
+	}
+	return ""
+}
+
+// risk returns an obstacle that --force overrides, or "".
+func (p *planner) risk(o Object) string {
+	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.missing.ownersOf(o)) == 0 {
+		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, and the garbage collector would delete what it owned: "+
+			"bring back the owner", o.Owners[0].Kind, o.Owners[0].Name)
+	}
+	// Endpoints can exist without a Service.
+	if name, bound := o.boundTo(); bound && o.Resource != endpoints && !p.selection.selects(o.Name) {
+		now, exists := p.live.byName[name]
+		if _, returns := p.missing.byName[name]; !returns && (!exists || o.boundToNamesake(now)) {
+			return fmt.Sprintf("%s does not exist with its old UID, "+
+				"and Kubernetes may delete what was bound to it: bring it back", name)
+		}
+	}
+	for _, allocation := range o.Allocations {
+		if other, taken := p.allocated[allocation]; taken {
+			return fmt.Sprintf("its %s now belongs to %s, and both would have it: create one of the two anew", allocation, other)
+		}
+	}
+	return ""
+}
+
+// isNeeded reports whether a namespace or a CRD must exist. If there is no trace of a CRD, its
+// resource is taken to be built in or aggregated.
+func (p *planner) isNeeded(container kubernetes.Name) bool {
+	if container.Resource == namespaces {
+		return true
+	}
+	key := p.Plane[0] + definitions.Group + "/" + definitions.Name + "/" + container.Name
+	return len(p.Cluster.Keys[key]) > 0 || p.Backup != nil && len(p.Backup.Keys[key]) > 0
+}
+
+// terminatingWith returns the reason for an object that is terminating itself, which is that of its
+// namespace or CRD if it is terminating too.
+func (p *planner) terminatingWith(o Object) string {
+	for _, name := range containers(o.Name) {
+		if p.live.byName[name].Terminating {
+			return p.terminating(name)
+		}
+	}
+	return p.terminating(o.Name)
+}
+
+// terminating explains that a deletion must end first. Kubernetes cannot take one back, and this
+// command overwrites nothing.
+func (p *planner) terminating(n kubernetes.Name) string {
+	resource, namespace, name := quoted(n)
+	get := fmt.Sprintf("kubectl get %s %s", resource, name)
+	if n.Namespace != "" {
+		get += " --namespace=" + namespace
+	}
+	text := fmt.Sprintf("%s is still terminating, and its deletion cannot be stopped: repeat this command when it is gone; "+
+		"`%s --output=yaml` shows what it waits for", n, get)
+	if p.Backup == nil {
+		text += ". The history may be compacted by then, so first run `" + p.Ctl + " snapshot save FILE`, and then add --from=FILE"
+	}
+	return text
+}
+
+// stillCollected refuses while dependents of a missing owner exist. The garbage collector has noted
+// that the owner is absent and does not look again, so it would delete them after this command.
+func (p *planner) stillCollected() []string {
+	var doomed []Object
+	for _, o := range p.live.byName {
+		if !o.Terminating && !o.replaceable() && len(p.missing.ownersOf(o)) > 0 && len(p.live.ownersOf(o)) == 0 {
+			doomed = append(doomed, o)
+		}
+	}
+	if len(doomed) == 0 || p.Force {
+		return nil
+	}
+
+	slices.SortFunc(doomed, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
+	return []string{fmt.Sprintf("the garbage collector has yet to delete %s, and would do so even if the owner is back: "+
+		"repeat this command when it has finished, or use --force if kube-controller-manager is stopped", list(doomed))}
+}
+
+// list names the first few objects.
+func list(objects []Object) string {
+	const most = 3
+	var names []string
+	for _, o := range objects[:min(most, len(objects))] {
+		names = append(names, o.String())
+	}
+
+	text := strings.Join(names, ", ")
+	if len(objects) > most {
+		text += fmt.Sprintf(" and %d more", len(objects)-most)
+	}
+	return text
+}
+
+// firstReasons keeps a plan readable if, for example, hundreds of owners were created anew.
+func firstReasons(reasons []string) []string {
+	const most = 10
+	if len(reasons) <= most+1 {
+		return reasons
+	}
+	return append(reasons[:most:most], fmt.Sprintf("more objects, for %d other reasons; select one by name to see its own", len(reasons)-most))
+}

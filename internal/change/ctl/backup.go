@@ -1,0 +1,126 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// backupFlags are the flags of all commands that need space for a copy of a backup.
+type backupFlags struct {
+	target  *target
+	work    string
+	minFree int64
+	// several is set by a command that reads several backups. Only it knows whether one needed a copy.
+	several bool
+}
+
+func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupFlags {
+	b := &backupFlags{target: t}
+	cmd.Flag("work-dir", workHelp).PlaceHolder("DIR").StringVar(&b.work)
+	cli.SetFlag(cmd, &b.minFree, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may use the same one. "+
+		"Default: 5 %, between 192 MiB and 1 GiB.", func(text string) (int64, error) {
+		n, err := config.ParseSize(text)
+		return cmp.Or(n, -1), err // 0 would mean the default
+	}).PlaceHolder("SIZE")
+	return b
+}
+
+// options returns those of a new snapshot.
+func (b *backupFlags) options(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
+	return snapshot.Options{Cluster: c, Work: b.work, MinFree: b.minFree, Unproven: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
+}
+
+// localFile returns a backup as a file. One in an object store is a copy, which done removes.
+func (b *backupFlags) localFile(ctx context.Context, file string) (local string, done func(), err error) {
+	if !config.IsObjectAddress(file) {
+		return file, func() {}, nil
+	}
+	directory, done, err := snapshot.TempDir(b.work)
+	if err != nil {
+		return "", nil, fmt.Errorf("%s: %w", file, err)
+	}
+	local, err = b.target.download(ctx, file, directory, b.minFree)
+	if err != nil {
+		done()
+	}
+	return local, done, err
+}
+
+// read reads a whole backup, packed or not, in an object store or not, and checks its hash. It
+// calls use with the backup as a file and with its database, both of which may be temporary.
+func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, use func(local, database string) error) error {
+	local, removeDownload, err := b.localFile(ctx, file)
+	if err != nil {
+		return err
+	}
+	defer removeDownload()
+
+	if backup.InUse(local) {
+		return fmt.Errorf("%s belongs to a running member, and changes while it is read: use a backup instead, see ctl snapshot save", file)
+	}
+	contents, database, removeUnpacked, err := snapshot.Open(local, cmp.Or(b.work, backup.WorkDirectory(ctx, local)), b.minFree)
+	if err != nil {
+		return err
+	}
+	defer removeUnpacked()
+
+	b.target.Warn(stderr, cli.NoEffect{
+		When:  database == file && !b.several,
+		Flags: "work-dir min-free",
+		Why:   "the backup is read where it is, as it is on disk and not packed",
+	})
+	if contents.Copied {
+		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabaseWarning(file))
+	}
+	return use(local, database)
+}
+
+// backendOf returns the backend of a backup, and its name there.
+func (t *target) backendOf(ctx context.Context, file string) (backup.Backend, string, error) {
+	if !config.IsObjectAddress(file) {
+		backend, name := backup.Of(file)
+		return backend, name, nil
+	}
+	c, err := t.configured(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	return objectstore.Of(file, c.Backups.Store)
+}
+
+// download copies a backup from an object store to a directory, and returns the copy.
+func (t *target) download(ctx context.Context, address, directory string, minFree int64) (string, error) {
+	backend, name, err := t.backendOf(ctx, address)
+	if err != nil {
+		return "", err
+	}
+	local, err := snapshot.Download(ctx, backend, name, directory, minFree)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", address, err)
+	}
+	return local, nil
+}
+
+// doubtWarning returns the warning about a backup whose record has a doubt. It is one line, whatever
+// the record contains.
+func doubtWarning(file string, r backup.Record) string {
+	return fmt.Sprintf("the data in %q may be wrong; the record about its member says: %q", file, r.Doubt)
+}
+
+// copiedDatabaseWarning explains what is uncertain about a copied database file.
+func copiedDatabaseWarning(file string) string {
+	return file + " is not a snapshot, but a copy of a member's database file (member/snap/db). " +
+		"It has no hash, so changed bytes may stay unnoticed. " +
+		"It is only consistent if etcd was stopped when it was copied, and the last writes may be missing. " +
+		"etcdutl restores it with --skip-hash-check. Compare its revision with that of your other backups first."
+}

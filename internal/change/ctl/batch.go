@@ -1,0 +1,167 @@
+package ctl
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const batchHelp = "Run the commands in a file, one per line. A quoted value may contain line breaks. " +
+	"For each command, this prints its line number, result, text and output. " +
+	"Quoting and comments work as in a shell. The batch stops at the first command that fails, unless --continue-on-error is given. " +
+	"Exit codes: 0 all commands succeeded, 1 a command failed, 2 the file is invalid and nothing was run."
+
+type batch struct {
+	target          *target
+	file            string
+	continueOnError bool
+}
+
+func addBatch(cmd *kingpin.CmdClause, t *target) cli.Action {
+	b := &batch{target: t}
+	cmd.Arg("FILE", "The commands; - for standard input.").Default("-").StringVar(&b.file)
+	cmd.Flag("continue-on-error", "Continue after a command that failed.").BoolVar(&b.continueOnError)
+	return b.run
+}
+
+// BatchLine is a command with its result.
+type BatchLine struct {
+	Line     int      `json:"line"`
+	Command  []string `json:"command"`
+	ExitCode int      `json:"exit_code"`
+	Seconds  float64  `json:"seconds"`
+	Output   string   `json:"stdout"`
+	Errors   string   `json:"stderr,omitempty"`
+}
+
+func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
+	lines, err := textfile.Await(ctx, b.read)
+	if err != nil {
+		return err
+	}
+	c, err := b.target.cluster(ctx)
+	if err != nil {
+		return err
+	}
+
+	failed := 0
+	for i, l := range lines {
+		if ctx.Err() != nil {
+			return cli.Interrupted(ctx, fmt.Errorf("interrupted before line %d", l.Line))
+		}
+
+		t := &target{file: b.target.file, output: "simple", batchCluster: &c, loaded: b.target.loaded}
+		var out, errs bytes.Buffer
+		began := time.Now()
+		l.ExitCode = t.run(ctx, l.Command, &out, &errs)
+		l.Seconds, l.Output, l.Errors = time.Since(began).Seconds(), out.String(), errs.String()
+		if err := l.print(stdout, b.target.output); err != nil {
+			return fmt.Errorf("standard output: %w", err)
+		}
+
+		if l.ExitCode == cli.ExitOK {
+			l.passWarnings(stderr)
+			continue
+		}
+		failed++
+		if !b.continueOnError && i == len(lines)-1 {
+			return fmt.Errorf("line %d failed", l.Line)
+		}
+		if !b.continueOnError {
+			return fmt.Errorf("line %d failed; %s skipped", l.Line, cluster.Count(len(lines)-i-1, "command"))
+		}
+	}
+
+	if failed > 0 {
+		return fmt.Errorf("%d of %d commands failed", failed, len(lines))
+	}
+	return nil
+}
+
+// maxBatch is the maximum size of all commands together, in bytes. They are kept in
+// memory, because a mistake in the last one must be found before the first one runs.
+const maxBatch = 64 << 20
+
+// read parses all commands before the first one runs.
+func (b *batch) read() ([]BatchLine, error) {
+	name, from := b.file, b.target.stdin
+	switch {
+	case name != "-":
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = f.Close() }()
+		from = f
+	case from == nil:
+		return nil, cli.UsageError(errors.New("a batch inside a batch cannot read from standard input"))
+	default:
+		name = "standard input"
+	}
+
+	text, err := io.ReadAll(io.LimitReader(from, maxBatch+1))
+	if err == nil && len(text) > maxBatch {
+		err = fmt.Errorf("it is larger than %d MiB: split it into several batches", maxBatch>>20)
+	}
+	if err == nil {
+		text, err = textfile.Text(text)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+
+	if line, column, why := textfile.MisprintedCommand(string(text)); why != "" {
+		return nil, cli.UsageError(fmt.Errorf("%s:%d:%d: %s, or put the word in quotes if it is meant", name, line, column, why))
+	}
+
+	var lines []BatchLine
+	for rest, n := string(text), 1; rest != ""; {
+		words, length, err := SplitWords(rest)
+		if err != nil {
+			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, n+strings.Count(rest[:length], "\n"), err))
+		}
+		if len(words) > 0 && words[0] == "batch" {
+			return nil, cli.UsageError(fmt.Errorf("%s:%d: batches cannot be nested", name, n))
+		}
+		if len(words) > 0 {
+			lines = append(lines, BatchLine{Line: n, Command: words})
+		}
+		n += strings.Count(rest[:length], "\n")
+		rest = rest[length:]
+	}
+	return lines, nil
+}
+
+// passWarnings prints the warnings of a command that has succeeded, because its result shows only its output.
+func (l BatchLine) passWarnings(stderr io.Writer) {
+	for line := range strings.Lines(l.Errors) {
+		if text, is := strings.CutPrefix(strings.TrimPrefix(line, "# "), cli.WarningPrefix); is {
+			_, _ = fmt.Fprintf(stderr, "%sline %d: %s", cli.WarningPrefix, l.Line, text)
+		}
+	}
+}
+
+func (l BatchLine) print(w io.Writer, form string) error {
+	if form == "json" {
+		return json.NewEncoder(w).Encode(l)
+	}
+	how, printed := "ok", l.Output
+	if l.ExitCode != cli.ExitOK {
+		how, printed = fmt.Sprintf("exit code %d", l.ExitCode), l.Output+l.Errors
+	}
+	oneLine := strings.NewReplacer("\n", `\n`, "\t", `\t`, "\r", `\r`)
+	_, err := fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", l.Line, how, oneLine.Replace(strings.Join(l.Command, " ")), oneLine.Replace(strings.TrimSpace(printed)))
+	return err
+}

@@ -1,0 +1,201 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/pushgateway"
+)
+
+const censusHelp = "Count what a database holds, from a backup. " +
+	"Shows what its space is used for, by prefix or by resource and namespace of Kubernetes, with the largest and the most rewritten keys, and what can be cleaned up. " +
+	"With --live, it shows who writes now. " +
+	"It prints names and sizes, and never values."
+
+// maxCensus is the maximum size of a census in JSON, in bytes.
+const maxCensus = 64 << 20
+
+type censusCommand struct {
+	*backupFlags
+	file  string
+	since string
+	push  bool
+	live  time.Duration // 0 without --live
+}
+
+func addCensus(cmd *kingpin.CmdClause, t *target) cli.Action {
+	c := &censusCommand{}
+	cmd.Arg("FILE", "The backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name. "+
+		"Default: a new snapshot of the cluster, which is removed afterwards. It is refused if it could fill the database.").StringVar(&c.file)
+	cmd.Flag("since", "Also show what grew since an earlier census, which was written to this file with -w json.").PlaceHolder("FILE").StringVar(&c.since)
+	c.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is packed or in an object store, or there is none. Default: the directory of the backup, or that of temporary files.")
+	cmd.Flag("push", "Also push the sizes of the largest resources to the Pushgateway in the configuration (benchmark.pushgateway).").BoolVar(&c.push)
+	cli.SetFlag(cmd, &c.live, "live", "", "Watch the cluster for this long, such as 30s, and count what is written meanwhile, instead of what is stored. "+
+		"It takes no snapshot. The user must be allowed to read all keys.", cli.Duration(time.Second)).PlaceHolder("DURATION")
+	return c.run
+}
+
+func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if c.live > 0 {
+		return c.runLive(ctx, stdout, stderr)
+	}
+
+	c.target.Warn(stderr, withoutCluster(c.file != ""))
+	if c.file != "" && !c.push {
+		c.target.Warn(stderr, withoutConfiguration(c.file))
+	}
+
+	var earlier *census.Census
+	if c.since != "" {
+		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.since, maxCensus) })
+		if err != nil {
+			return err
+		}
+		if earlier, err = census.Parse(text); err != nil {
+			return fmt.Errorf("%s: %w", c.since, err)
+		}
+	}
+
+	gateway, err := c.target.censusGateway(ctx)
+	if err != nil {
+		return err
+	}
+	if c.push && gateway.URL == "" {
+		return cli.UsageError(errors.New("--push needs a Pushgateway: set benchmark.pushgateway.url in the configuration"))
+	}
+
+	result, err := c.count(ctx, stderr)
+	if err != nil {
+		return err
+	}
+	if earlier != nil {
+		if err := result.Compare(earlier); err != nil {
+			return fmt.Errorf("%s: %w", c.since, err)
+		}
+	}
+
+	if c.target.output == "json" {
+		err = printJSON(stdout, result)
+	} else {
+		err = result.WriteText(stdout)
+	}
+	if c.push {
+		err = errors.Join(err, c.target.pushCensus(ctx, gateway, result))
+	}
+	return err
+}
+
+// count counts the database in the backup or, without one, that of the cluster.
+func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *census.Census, err error) {
+	if c.file == "" {
+		return c.countCluster(ctx, stderr)
+	}
+	err = c.read(ctx, c.file, stderr, func(local, database string) (err error) {
+		if result, err = census.Count(database); err != nil {
+			return fmt.Errorf("%s: %w", c.file, err)
+		}
+		r, err := backup.DescribeCurrent(ctx, local)
+		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
+		return err
+	})
+	return result, err
+}
+
+// countCluster counts a new snapshot of the cluster.
+func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*census.Census, error) {
+	cluster, facts, err := c.target.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cluster.Close()
+	if err := facts.CheckSnapshotSpace(); err != nil {
+		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Count an existing backup instead: etcd-monitor ctl census FILE. "+
+			"Without one, this estimates the sizes of the prefixes and changes nothing: `%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
+	}
+
+	directory, done, err := backup.TempDir(cmp.Or(c.work, os.TempDir()), "etcd-monitor-census")
+	if err != nil {
+		return nil, fmt.Errorf("no directory for a temporary snapshot, see --work-dir: %w", err)
+	}
+	defer done()
+
+	file := filepath.Join(directory, "db")
+	r, err := snapshot.Save(ctx, c.options(cluster.Settings(), true, stderr), file)
+	if err != nil {
+		return nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+
+	result, err := census.Count(file)
+	if err == nil {
+		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
+	}
+	return result, err
+}
+
+// censusJob is the label job of pushed metrics. The configured job is that of benchmarks.
+const censusJob = "etcd-monitor-census"
+
+// censusGateway returns the Pushgateway for the results, without a URL if none is configured.
+func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error) {
+	file, err := t.config(ctx)
+	if err != nil {
+		return pushgateway.Gateway{}, err
+	}
+	g := pushgateway.FromConfig(file.Benchmark().Pushgateway)
+	g.Job, g.Naming = censusJob, file.Naming()
+	return g, nil
+}
+
+// pushCensus pushes a census for the cluster of the command, or that of the backup if the
+// configuration has several. Backups of other tools do not say which cluster they are from.
+func (t *target) pushCensus(ctx context.Context, g pushgateway.Gateway, c *census.Census) error {
+	configured, err := t.configured(ctx)
+	name := configured.Name
+	if err != nil {
+		if t.name != "" || c.Cluster == "" {
+			return err
+		}
+		name = c.Cluster
+	}
+	return g.Replace(ctx, pushgateway.Group{Cluster: name}, c.Metrics())
+}
+
+// report prints the census of a backup that was just saved, and pushes it if a Pushgateway is
+// configured. In JSON, the record of the backup is the only output.
+func (t *target) report(ctx context.Context, c *census.Census, stdout, stderr io.Writer) error {
+	if t.output != "json" {
+		if _, err := fmt.Fprintln(stdout); err != nil {
+			return err
+		}
+		if err := c.WriteText(stdout); err != nil {
+			return err
+		}
+	}
+
+	gateway, err := t.censusGateway(ctx)
+	if err != nil {
+		return err
+	}
+	if gateway.URL == "" {
+		t.Warn(stderr, cli.NoEffect{
+			When:  t.output == "json",
+			Flags: "census",
+			Why:   "-w json prints only the record of the backup, and no Pushgateway is configured",
+		})
+		return nil
+	}
+	return t.pushCensus(ctx, gateway, c)
+}

@@ -1,0 +1,73 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// runLive counts what is written to the cluster from now on. If the watch ends early, it prints
+// what it has counted, and fails.
+func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) error {
+	if c.file != "" {
+		return cli.UsageError(fmt.Errorf("--live watches a running cluster, and cannot count the backup %s: leave out one of them", c.file))
+	}
+	c.target.Warn(stderr,
+		cli.NoEffect{When: true, Flags: "work-dir min-free", Why: "--live takes no snapshot"},
+		cli.NoEffect{When: true, Flags: "since push", Why: "--live counts writes, not what the database holds"})
+
+	cluster, facts, err := c.target.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+
+	counter := census.NewLiveCounter()
+	watched, err := cluster.WatchWrites(ctx, &facts, ops.WriteWatch{
+		Duration: c.live, Count: counter.Count,
+		Started: func(member string) {
+			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, c.live)
+		},
+	})
+	if err != nil && ctx.Err() != nil {
+		err = cli.Interrupted(ctx, errors.New("the watch was interrupted"))
+	}
+	if watched.Started.IsZero() {
+		return err
+	}
+
+	window := census.Window{
+		Cluster: cluster.Settings().Name, ClusterID: watched.Cluster.String(), Member: watched.Member,
+		StartedAt: watched.Started.UTC(), Seconds: watched.Duration.Seconds(), From: watched.From, To: watched.To,
+	}
+	if err != nil {
+		window.Incomplete = err.Error()
+	}
+	result := counter.Result(window, spaceOf(&facts))
+
+	if c.target.output == "json" {
+		return errors.Join(err, printJSON(stdout, result))
+	}
+	return errors.Join(err, result.WriteText(stdout))
+}
+
+// spaceOf returns the size and the quota of each member's database.
+func spaceOf(f *ops.Facts) []census.Space {
+	var list []census.Space
+	for _, m := range f.Members {
+		if !m.Started {
+			continue
+		}
+		s := census.Space{Member: m.Label, Quota: f.Quotas[m.ID].Bytes, Alarm: f.NoSpace()}
+		if m.Status != nil {
+			s.InUse = m.Status.DBInUse
+		}
+		list = append(list, s)
+	}
+	return list
+}

@@ -1,0 +1,87 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const compactionHelp = "Compact the history: delete old revisions of the keys and keep the latest ones. " +
+	"This is refused while watchers are behind, because they would miss events. The database files keep their size until they are defragmented."
+
+func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
+	change := addChange(cmd, t)
+	var c ops.CompactHistory
+	var keep time.Duration
+	cmd.Arg("revision", "Delete revisions older than this one.").Int64Var(&c.UpTo)
+	var chosen bool
+	cmd.Flag("keep-revisions", fmt.Sprintf("Minimum number of revisions to keep. "+
+		"The default is %d, unless --keep or a revision is given.", ops.KeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
+	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions of this period, such as 5m. "+
+		"The command waits that long, because etcd does not record the age of revisions.", cli.Duration(0)).PlaceHolder("5m")
+	addIgnoreWatchers(cmd, &c.Behind)
+	cmd.Flag("physical", "Accepted for compatibility with etcdctl. The command always waits until the revisions are removed.").Hidden().Bool()
+
+	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		if c.Keep < 0 || c.UpTo < 0 {
+			return cli.UsageError(errors.New("the revision and --keep-revisions must not be negative"))
+		}
+		if !chosen && c.UpTo == 0 && keep == 0 {
+			c.Keep = ops.KeepRevisions
+		}
+
+		if keep > 0 {
+			if !change.dryRun && !change.yes && !t.canAsk() { // fail before the wait, not after it
+				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal to ask for confirmation"))
+			}
+			if change.dryRun {
+				keep = 0
+			}
+			revision, err := revisionBefore(ctx, t, c, keep, stderr)
+			if err != nil {
+				return cli.Interrupted(ctx, err)
+			}
+			if c.UpTo == 0 || revision < c.UpTo {
+				c.UpTo = revision
+			}
+		}
+		return change.change(ctx, c, stdout, stderr)
+	}
+}
+
+func addIgnoreWatchers(cmd *kingpin.CmdClause, to *bool) {
+	cmd.Flag("ignore-watchers", "Proceed even if watchers that are behind would miss events.").BoolVar(to)
+}
+
+// revisionBefore reads the current revision and returns it after the time keep has
+// passed. It does not wait if the compaction would be refused.
+func revisionBefore(ctx context.Context, t *target, o ops.CompactHistory, keep time.Duration, stderr io.Writer) (int64, error) {
+	c, f, err := t.open(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close()
+
+	if p := o.Plan(f); len(p.Refusals) > 0 {
+		return 0, ops.Refused{Plan: p}
+	}
+	revision := f.Revision()
+	if revision == 0 {
+		return 0, fmt.Errorf("no member of cluster %s reports its revision", f.Cluster)
+	}
+	if keep == 0 {
+		return revision, nil
+	}
+
+	_, _ = fmt.Fprintf(stderr, "etcd-monitor: the cluster is at revision %d; waiting %s, to keep everything written from now on\n", revision, keep)
+	background.Sleep(ctx, keep)
+	return revision, ctx.Err()
+}

@@ -1,0 +1,102 @@
+// Package ctl is the verb ctl of etcd-monitor: all commands of etcdctl for the configured clusters,
+// and our own commands, which etcdctl lacks or which are safer than those of etcdctl.
+//
+// Run takes the flags that choose the cluster (target.go) and looks the command up (names.go).
+// One of ours is a row in commands.go and a file of its name. If it changes the cluster, plan.go
+// prints the plan from package ops, asks for confirmation and executes it. Any other command
+// goes to etcdctl, which is linked into the program (etcdctl.go).
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const ctlHelp = `All commands of etcdctl, for the clusters in the configuration of etcd-monitor, and
+safer versions of the risky ones. Without a configuration: localhost:2379.
+
+usage: etcd-monitor ctl [--config.file=FILE] [--cluster=NAME] [--login=monitor] <command> ...
+
+  --config.file=FILE  Configuration file. (ETCD_MONITOR_CONFIG_FILE)
+  --cluster=NAME      Name of the cluster, if the file has several.
+  --login=monitor     Use the login for monitoring, even if the cluster has a
+                      separate one for operations.
+
+These flags come before the command. The rest is the same as for etcdctl:
+
+  etcd-monitor ctl --cluster=east get /foo --prefix -w json
+
+`
+
+// Run runs a command of ctl and returns the exit code.
+func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	t, args, err := newTarget(args)
+	if err != nil {
+		return cli.Fail(stderr, cli.UsageError(err))
+	}
+	return t.run(ctx, args, stdout, stderr)
+}
+
+// run runs one of our commands, or passes the command on to etcdctl.
+func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	t.stderr = stderr
+	flags, words := splitFlags(args)
+	switch {
+	case len(words) == 0 || slices.Contains(flags, "--help") || slices.Contains(flags, "-h"), len(words) == 1 && words[0] == "help":
+		return t.usage(ctx, stdout, stderr)
+	case words[0] == "raw":
+		return t.runInEtcdctl(ctx, slices.Concat(flags, words[1:]), stdout, stderr)
+	case words[0] == "help":
+		if c, _ := findCommand(words[1:]); c != nil {
+			return c.run(ctx, t, []string{"--help"}, stdout, stderr)
+		}
+	}
+
+	if c, rest := findCommand(words); c != nil {
+		return c.run(ctx, t, slices.Concat(flags, rest), stdout, stderr)
+	}
+	if err := checkName(words); err != nil {
+		return cli.Fail(stderr, cli.UsageError(err))
+	}
+
+	if _, more := splitFlags(words[1:]); len(more) == 0 && words[0] != "--" { // the help of a group, if it is one
+		_, _ = io.WriteString(stdout, ourCommands(fullName("", words[0])+" "))
+	}
+	if fullName("", words[0]) == "make-mirror" {
+		args = keepPrefix(args)
+	}
+	return t.runInEtcdctl(ctx, args, stdout, stderr)
+}
+
+// usage prints the help of ctl, followed by that of etcdctl.
+func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
+	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"Commands of etcdctl:\n\n"); err != nil {
+		return cli.Fail(stderr, fmt.Errorf("standard output: %w", err))
+	}
+	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
+}
+
+// ourCommands lists our commands whose names start with prefix.
+func ourCommands(prefix string) string {
+	var b strings.Builder
+	for _, c := range commands() {
+		if strings.HasPrefix(c.name, prefix) {
+			fmt.Fprintf(&b, "  %-17s %s\n", c.name, firstSentence(c.help))
+		}
+	}
+	if b.Len() == 0 {
+		return ""
+	}
+	return "Commands of etcd-monitor (to run etcdctl's command of the same name, use \"ctl raw\"):\n" + b.String() + "\n"
+}
+
+func firstSentence(s string) string {
+	first, _, _ := strings.Cut(s, ". ")
+	return strings.TrimSuffix(first, ".") + "."
+}

@@ -1,0 +1,15 @@
+package ctl
+
+import (
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+)
+
+const downgradeHelp = "Prepare the members for a restart with the previous minor version of etcd, if the cluster is ready for it. " +
+	"Waits until they can be restarted, and prints what to do then. Like etcdctl, it does not ask for confirmation."
+
+func enableDowngrade(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
+	confirmByDefault(cmd)
+	cmd.Arg("version", "The previous minor version, such as 3.5.").Required().StringVar(&a.To)
+}

@@ -1,0 +1,62 @@
+package ctl
+
+import (
+	"strings"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+func addName(cmd *kingpin.CmdClause, to *string) {
+	cmd.Arg("member", "Name, ID or peer URL of the member.").Required().StringVar(to)
+}
+
+const memberAddHelp = "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the flags to start it with."
+
+func addMember(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
+	cmd.Arg("name", "The --name that the member will be started with.").Required().StringVar(&a.Member)
+	addPeerURLs(cmd, &a.PeerURLs)
+	cmd.Flag("promote", "Wait until the new member has been started and has caught up, then promote it to a voting member.").BoolVar(&a.Promote)
+	cmd.Flag("learner", "Accepted for compatibility with etcdctl. New members are always added as learners.").Hidden().Bool()
+}
+
+const memberPromoteHelp = "Promote a learner to a voting member, if it has caught up and the cluster keeps its quorum."
+
+func promoteMember(cmd *kingpin.CmdClause, p *ops.Promote) { addName(cmd, &p.Member) }
+
+const memberRemoveHelp = "Remove a member, unless the remaining ones would have no quorum. In that case, prints which members can be removed."
+
+func removeMember(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addName(cmd, &r.Member) }
+
+const memberReplaceHelp = "Replace a member with a new one. " +
+	"A working member is removed last, a failed or corrupt one first. Waits until you have started the new member."
+
+func replaceMember(cmd *kingpin.CmdClause, r *ops.Replace) {
+	addName(cmd, &r.Member)
+	cmd.Arg("name", "The --name that the new member will be started with.").Required().StringVar(&r.By.Member)
+	addPeerURLs(cmd, &r.By.PeerURLs)
+}
+
+const memberUpdateHelp = "Change the peer URLs of a member, unless the quorum would be at risk. Like etcdctl, it does not ask for confirmation."
+
+func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
+	confirmByDefault(cmd)
+	addName(cmd, &u.Member)
+	addPeerURLs(cmd, &u.PeerURLs)
+}
+
+func addPeerURLs(cmd *kingpin.CmdClause, to *[]string) {
+	cli.SetFlag(cmd, to, "peer-urls", "", "Peer URLs of the member, such as https://10.0.0.4:2380, separated by commas.", peerURLs).
+		PlaceHolder("URLS").Required()
+}
+
+// peerURLs parses a list of URLs.
+func peerURLs(s string) ([]string, error) {
+	list := strings.Split(s, ",")
+	for i := range list {
+		list[i] = strings.TrimSpace(list[i])
+	}
+	return list, ops.CheckPeerURLs(list)
+}

@@ -1,0 +1,73 @@
+package ctl
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// noEffect returns the flags that have no effect on one of our commands, whatever the configuration is.
+// A flag that asks for what the command does in any case, such as --learner, needs no warning.
+func (t *target) noEffect(c *command) []cli.NoEffect {
+	formats := append([]string{"simple", "json"}, c.formats...)
+	withTimeout := namesOf(func(c command) bool { return c.hasTimeout })
+	withMembers := namesOf(func(c command) bool { return c.printsMembers })
+
+	return []cli.NoEffect{
+		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only the commands of etcdctl use it"},
+		withoutCluster(c.offline),
+		{When: !c.hasTimeout, Flags: "command-timeout", Why: "of the commands of etcd-monitor, only " + strings.Join(withTimeout, " and ") + " use it"},
+		{When: !slices.Contains(formats, t.output), Flags: "write-out", Why: "the formats of this command are " + strings.Join(formats, ", ")},
+		{When: !c.printsMembers || t.output != "json", Flags: "hex", Why: "it is for " + strings.Join(withMembers, ", ") + " with -w json"},
+
+		{When: t.batchCluster != nil, Flags: "config.file", Why: "all commands of a batch use its configuration"},
+		{When: t.Value("dry-run") == "true", Flags: "yes", Why: "--dry-run changes nothing"},
+		{When: t.Value("learner") == "false", Flags: "learner", Why: "new members are always learners; use --promote"},
+		{When: t.Value("physical") == "false", Flags: "physical", Why: "the command always waits until the revisions are removed"},
+		{When: t.dialTimeout <= 0, Flags: "dial-timeout", Why: "it is not positive"},
+		{When: t.commandTimeout < 0, Flags: "command-timeout", Why: "it is negative"},
+
+		{When: t.domain != "", Flags: "endpoints", Why: "--discovery-srv replaces it"},
+		{When: t.domain == "", Flags: "discovery-srv-name insecure-discovery", Why: "it needs --discovery-srv"},
+		{When: t.token != "", Flags: "user password", Why: "--auth-jwt-token replaces it"},
+	}
+}
+
+// withoutCluster returns the flags that have no effect if the command only reads a backup.
+func withoutCluster(when bool) cli.NoEffect {
+	return cli.NoEffect{
+		When:  when,
+		Flags: "login dial-timeout " + strings.Join(connectionFlags, " "),
+		Why:   "the command reads a backup, and does not connect to etcd",
+	}
+}
+
+// withoutConfiguration returns the flags that have no effect if these backups are all on disk.
+func withoutConfiguration(files ...string) cli.NoEffect {
+	return cli.NoEffect{
+		When:  !slices.ContainsFunc(files, config.IsObjectAddress),
+		Flags: "config.file cluster",
+		Why:   "a backup on disk is read without the configuration",
+	}
+}
+
+// noEffectOn returns the flags that have no effect on the connection to c, which has them applied.
+func (t *target) noEffectOn(c config.Cluster) []cli.NoEffect {
+	plain := len(c.Endpoints) > 0 && !slices.ContainsFunc(c.Endpoints, etcd.Secure)
+	return []cli.NoEffect{
+		{When: plain, Flags: "cacert cert key", Why: "all endpoints are http"},
+		{When: plain && t.skipVerify, Flags: "insecure-skip-tls-verify", Why: "all endpoints are http"},
+		{When: plain && !t.insecure, Flags: "insecure-transport", Why: "all endpoints are http"},
+		{When: c.TLS.InsecureSkipVerify, Flags: "cacert", Why: "etcd's certificate is not verified"},
+		{
+			When:  c.TLS.InsecureSkipVerify && !t.skipVerify,
+			Flags: "insecure-skip-tls-verify",
+			Why:   "tls.insecure_skip_verify in the configuration takes precedence",
+		},
+		{When: c.TLS.CertFile == "", Flags: "key", Why: "it needs --cert"},
+		{When: c.Auth.Password.Reveal() != t.password, Flags: "password", Why: "it needs --user"},
+	}
+}

@@ -1,0 +1,284 @@
+package ctl
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// changeFlags are the flags of all commands that change a cluster.
+type changeFlags struct {
+	target *target
+	dryRun bool
+	yes    bool
+	// countKeys is set by undelete, which ends with a count of what is still missing.
+	countKeys func(finished bool) *ops.KeyResult
+}
+
+func addChange(cmd *kingpin.CmdClause, t *target) *changeFlags {
+	f := &changeFlags{target: t}
+	cmd.Flag("dry-run", "Print the plan without changing anything.").BoolVar(&f.dryRun)
+	cmd.Flag("yes", "Execute the plan without asking for confirmation.").Short('y').BoolVar(&f.yes)
+	return f
+}
+
+// planned returns a command that plans an operation and carries it out. declare adds the flags
+// and arguments of the operation.
+func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpin.CmdClause, *target) cli.Action {
+	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
+		change, o := addChange(cmd, t), new(O)
+		declare(cmd, o)
+		return func(ctx context.Context, stdout, stderr io.Writer) error {
+			return change.change(ctx, *o, stdout, stderr)
+		}
+	}
+}
+
+// withTrust adds --trust to a command that compares the data of the members.
+func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
+	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
+		cmd.Flag("trust", "Take the data of this member for the right ones if no majority of the members has the same. "+
+			"What only the others have will be lost.").
+			PlaceHolder("MEMBER").StringVar(&t.trust)
+		return add(cmd, t)
+	}
+}
+
+// confirmByDefault makes --yes the default: etcdctl does not ask, and scripts rely on that.
+func confirmByDefault(cmd *kingpin.CmdClause) { cmd.GetFlag("yes").Default("true") }
+
+// change plans an operation, prints the plan, and executes it if it is confirmed.
+func (f *changeFlags) change(ctx context.Context, o ops.Operation, stdout, stderr io.Writer) error {
+	c, facts, err := f.target.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	p := c.Plan(ctx, o, facts, func(err error) {
+		_, _ = fmt.Fprintf(stderr, "etcd-monitor: cannot show all keys that use space: %s\n", err)
+	})
+	return f.execute(ctx, c, o, p, stdout, stderr)
+}
+
+var errNotConfirmed = errors.New("nothing was changed; use --yes to skip the confirmation")
+
+func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, stdout, stderr io.Writer) error {
+	asJSON := f.target.output == "json"
+	text := stdout
+	if f.target.output == "protobuf" && ops.HasResponse(o) {
+		text = stderr // the message must be the only output
+	}
+
+	if !asJSON {
+		if err := printPlan(text, &p); err != nil {
+			return fmt.Errorf("standard output: %w", err)
+		}
+	}
+	ask := p.Allowed() && !f.dryRun && !f.yes
+	if ask && asJSON && f.target.canAsk() { // the plan in JSON comes too late for the question
+		if err := printPlan(stderr, &p); err != nil {
+			return fmt.Errorf("standard error: %w", err)
+		}
+	}
+
+	var result *ops.Result
+	var err error
+	switch {
+	case len(p.Refusals) > 0:
+		err = ops.Refused{Plan: p}
+	case len(p.Steps) == 0 || f.dryRun:
+	case ask && !f.target.confirm(stderr):
+		err = errNotConfirmed
+	default:
+		result, err = f.carryOut(ctx, c, o, p, text, stderr)
+	}
+
+	outcome := Outcome{Plan: p, Result: result}
+	if f.countKeys != nil && !f.dryRun && (err == nil || result != nil) {
+		outcome.Keys = f.countKeys(err == nil)
+		err = cmp.Or(err, incomplete(outcome.Keys))
+	}
+
+	var response *ops.Response
+	if err == nil && !f.dryRun {
+		response = c.Response(o, p, result)
+	}
+	if asJSON {
+		return errors.Join(err, printJSON(stdout, outcome.withResponse(response, f.target.hex)))
+	}
+	if outcome.Keys != nil {
+		printKeyResult(text, p.Keys, outcome.Keys)
+	}
+	if result != nil && err == nil {
+		printResult(text, result)
+	}
+	return errors.Join(err, printResponse(stdout, f.target.output, response))
+}
+
+// carryOut executes a plan, and prints its progress.
+func (f *changeFlags) carryOut(
+	ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, text, stderr io.Writer,
+) (*ops.Result, error) {
+	asJSON := f.target.output == "json"
+	if asJSON && p.Keys != nil {
+		printOwnCommand(stderr, p.Keys) // A process that is killed prints no JSON.
+	}
+
+	printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)
+	r, err := c.Run(ctx, o, p, func(r ops.Result) {
+		if !asJSON {
+			printSteps(r)
+		}
+		printProgress(r)
+	})
+	if r.State == ops.Cancelled {
+		err = errors.New(r.Error)
+	}
+	return &r, err
+}
+
+// printJSON prints a value as JSON for people and programs.
+func printJSON(w io.Writer, v any) error {
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	return e.Encode(v)
+}
+
+// canAsk reports whether the user can be asked. In a batch, the question would not be seen.
+func (t *target) canAsk() bool { return t.stdin != nil && cli.IsTerminal(os.Stdin) }
+
+// confirm asks the user at the terminal. Without a terminal, the answer is no.
+func (t *target) confirm(stderr io.Writer) bool {
+	if !t.canAsk() {
+		_, _ = fmt.Fprintln(stderr, "etcd-monitor: cannot ask for confirmation in a batch or without a terminal: use --yes to execute the plan")
+		return false
+	}
+	_, _ = fmt.Fprint(stderr, "Continue? [y/N] ")
+	answer, err := bufio.NewReader(os.Stdin).ReadString('\n')
+	if err != nil {
+		_, _ = fmt.Fprintln(stderr)
+	}
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes"
+}
+
+// printPlan prints the steps of a plan, or why it was refused.
+func printPlan(w io.Writer, p *ops.Plan) error {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Plan for cluster %s: %s\n", p.Cluster, p.Operation)
+	if len(p.Prefixes) > 0 {
+		printPrefixes(&b, p.Prefixes)
+	}
+	if p.Keys != nil {
+		printKeyPlan(&b, p.Keys)
+	}
+
+	for i, s := range p.Steps {
+		fmt.Fprintf(&b, "  %d. %s\n", i+1, s.Text)
+	}
+	if len(p.Steps) == 0 && len(p.Refusals) == 0 {
+		b.WriteString("  There is nothing to do.\n")
+	}
+
+	for _, l := range p.LeftOut {
+		fmt.Fprintf(&b, "  Skipped: %s, because %s.\n", l.Member, l.Why)
+	}
+	for _, why := range p.Refusals {
+		fmt.Fprintf(&b, "  Refused: %s.\n", why)
+	}
+	for _, what := range p.Advice {
+		fmt.Fprintf(&b, "  %s\n", what)
+	}
+	if p.Keys != nil {
+		printChoices(&b, p.Keys.Choices)
+		printOwnCommand(&b, p.Keys)
+	}
+
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+const shownPrefixes = 10
+
+func printPrefixes(w io.Writer, list []ops.Prefix) {
+	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates):")
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
+	for _, p := range list[:min(len(list), shownPrefixes)] {
+		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f\n", cluster.SafeEndpoint(p.Prefix), p.Keys, cluster.Bytes(float64(p.Bytes)), p.Writes)
+	}
+	_ = t.Flush()
+}
+
+// stepPrinter returns a function that prints a line for each completed step.
+func stepPrinter(w io.Writer) func(ops.Result) {
+	printed, awaited := 0, false
+	return func(r ops.Result) {
+		for ; printed < len(r.Steps) && r.Steps[printed].State != ops.Running; printed++ {
+			printStep(w, printed+1, &r.Steps[printed])
+		}
+		if n := len(r.Steps); n > printed && r.Steps[n-1].Action == ops.AwaitMember && !awaited {
+			awaited = true
+			_, _ = fmt.Fprintf(w, "  %d. waiting for you to start %s\n", n, r.Steps[n-1].Member)
+		}
+	}
+}
+
+func printStep(w io.Writer, number int, s *ops.StepResult) {
+	text := "done in " + formatSeconds(s.Took)
+	switch s.State {
+	case ops.Needless:
+		text = "no longer needed"
+	case ops.Failed:
+		text = "failed: " + s.Error
+	case ops.Cancelled:
+		text = "cancelled"
+	}
+	if s.Keys != nil {
+		text += describeKeys(s.Keys)
+	}
+	if s.Gained != nil {
+		text += ", freed " + cluster.Bytes(float64(*s.Gained))
+	}
+	if s.OwnClients != nil {
+		text += "; its clients waited up to " + formatSeconds(*s.OwnClients)
+	}
+	if s.OtherClients != nil {
+		text += ", those of other members up to " + formatSeconds(*s.OtherClients)
+	}
+	if s.Warning != "" {
+		text += ". Warning: " + s.Warning
+	}
+	_, _ = fmt.Fprintf(w, "  %d. %s: %s\n", number, strings.TrimSpace(s.Member+" "+strings.ReplaceAll(string(s.Action), "_", " ")), text)
+}
+
+func printResult(w io.Writer, r *ops.Result) {
+	text := "Done in " + formatSeconds(r.Took)
+	if r.Gained > 0 {
+		text += ": " + cluster.Bytes(float64(r.Gained)) + " freed"
+	}
+	_, _ = fmt.Fprintln(w, text+".")
+}
+
+// formatSeconds formats a number of seconds.
+func formatSeconds(seconds float64) string {
+	d := time.Duration(seconds * float64(time.Second))
+	if d < time.Second {
+		return d.Round(time.Millisecond).String()
+	}
+	return d.Round(100 * time.Millisecond).String()
+}

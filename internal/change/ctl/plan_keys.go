@@ -1,0 +1,135 @@
+package ctl
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// How much of a plan is printed as text. JSON has all of it.
+const (
+	shownGroups = 10
+	shownKeys   = 20
+)
+
+// printKeyPlan prints the deletions and the lists of keys in a plan.
+func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
+	fmt.Fprintf(w, "Values from %s.\n", p.Source)
+	if len(p.Groups) > 0 {
+		w.WriteString("Deletions, the latest first:\n")
+		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		_, _ = fmt.Fprintln(t, "  REVISION\tKEYS\tMISSING NOW\tCHOSEN\tFIRST KEY")
+		for _, g := range p.Groups[:min(len(p.Groups), shownGroups)] {
+			chosen := "no"
+			if g.Chosen {
+				chosen = "yes"
+			}
+			revisions := undelete.Span{First: g.Revision, Last: max(g.Revision, g.UndatedUntil)}
+			_, _ = fmt.Fprintf(t, "  %s\t%d\t%d\t%s\t%s\n", revisions, g.Keys, g.Missing, chosen, g.First)
+		}
+		_ = t.Flush()
+		printRest(w, len(p.Groups)-shownGroups)
+	}
+
+	for _, l := range p.Lists {
+		printKeys(w, l.Title, l.Keys)
+	}
+	w.WriteString("What will be done:\n")
+}
+
+func printKeys(w io.Writer, title string, keys []string) {
+	fmt.Fprintf(w, "%s (%d):\n", title, len(keys))
+	for _, key := range keys[:min(len(keys), shownKeys)] {
+		fmt.Fprintf(w, "  %s\n", key)
+	}
+	printRest(w, len(keys)-shownKeys)
+}
+
+func printChoices(w io.Writer, choices []ops.KeyChoice) {
+	if len(choices) > 0 {
+		fmt.Fprintln(w, "Choose one, or give --deletion any other range of the table:")
+	}
+	for _, c := range choices {
+		fmt.Fprintf(w, "  %s:\n    %s\n", c.Text, c.Command)
+	}
+}
+
+// printOwnCommand prints the command that continues a run. That is done beforehand, since it may be killed.
+func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
+	if p.Command != "" {
+		fmt.Fprintf(w, "For exactly this plan, also after an interruption: %s\n", p.Command)
+	}
+}
+
+// printKeyResult prints which keys are missing at the end, and where they can be had.
+func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
+	if len(r.Missing) > 0 {
+		printKeys(w, "Still missing", r.Missing)
+	}
+
+	chosen := slices.ContainsFunc(p.Groups, func(g ops.KeyGroup) bool { return g.Chosen })
+	switch {
+	case r.Uncounted != "":
+		fmt.Fprintf(w, "Not all keys could be counted, because %s.\n", r.Uncounted)
+	case chosen && len(r.Missing) == 0:
+		fmt.Fprintln(w, "Checked: the chosen keys exist, except any that were left out or whose lease has ended.")
+	}
+
+	for _, text := range r.Advice {
+		fmt.Fprintln(w, text)
+	}
+}
+
+func printRest(w io.Writer, more int) {
+	if more > 0 {
+		fmt.Fprintf(w, "  and %d more, which -w json lists\n", more)
+	}
+}
+
+// describeKeys returns what has become of the keys of a step, to be appended to its result.
+func describeKeys(c *ops.KeyCounts) string {
+	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, cluster.Count(c.Planned, "key"), c.Verified)}
+	for _, other := range []struct {
+		count int
+		what  string
+	}{
+		{count: c.Existed, what: "appeared meanwhile and stayed unchanged"},
+		{count: c.LeaseGone, what: "left out because the lease ended meanwhile"},
+		{count: c.TooLarge, what: "too large"},
+	} {
+		if other.count > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", other.count, other.what))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// progressPrinter returns a function that prints how many keys a running step has handled: every second
+// on a terminal, otherwise every five.
+func progressPrinter(w io.Writer) func(ops.Result) {
+	interval := 5 * time.Second
+	if cli.IsTerminal(w) {
+		interval = time.Second
+	}
+
+	var last time.Time
+	return func(r ops.Result) {
+		if len(r.Steps) == 0 {
+			return
+		}
+		s := r.Steps[len(r.Steps)-1]
+		if s.Keys == nil || s.State != ops.Running || s.Keys.Handled() == 0 || time.Since(last) < interval {
+			return
+		}
+		last = time.Now()
+		_, _ = fmt.Fprintf(w, "  %d. %d of %d keys (%d %%)\n", len(r.Steps), s.Keys.Handled(), s.Keys.Planned, 100*s.Keys.Handled()/s.Keys.Planned)
+	}
+}

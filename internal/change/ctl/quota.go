@@ -1,0 +1,43 @@
+package ctl
+
+import (
+	"errors"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// withQuota adds --db-quota-bytes to a command that needs the members' quota.
+func withQuota(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
+	const help = "Assume this --quota-backend-bytes, such as 8GiB, for members that do not report theirs. " +
+		"Default: db_quota_bytes in the configuration."
+
+	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
+		cli.SetFlag(cmd, &t.quota, "db-quota-bytes", "", help, parseQuota).PlaceHolder("SIZE")
+		return add(cmd, t)
+	}
+}
+
+func parseQuota(text string) (int64, error) {
+	bytes, err := config.ParseSize(text)
+	if err == nil && bytes == 0 {
+		return 0, errors.New("must be more than 0; for etcd's default, use 2GiB")
+	}
+	return bytes, err
+}
+
+// warnOfUnusedQuota warns if --db-quota-bytes applies to no member.
+func (t *target) warnOfUnusedQuota(f *ops.Facts) {
+	if t.quota == 0 || t.stderr == nil {
+		return
+	}
+	t.Warn(t.stderr, cli.NoEffect{
+		When:  f.Up && space.QuotaFlag(f.Quotas) == "",
+		Flags: "db-quota-bytes",
+		Why:   "the members report their quotas",
+	})
+}

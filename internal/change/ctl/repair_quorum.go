@@ -1,0 +1,201 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const repairQuorumHelp = "Print how to recover a cluster that has lost its quorum permanently. " +
+	"Compares running members, data directories and backups, and shows what would be lost and the commands for every step. " +
+	"Changes nothing."
+
+type repairQuorum struct {
+	target                *target
+	directories, backups  []string
+	use, dataDir, initial string
+}
+
+func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
+	q := &repairQuorum{target: t}
+	cmd.Flag("data-dir", "Data directory of a member, or a copy of one. Can be repeated.").
+		PlaceHolder("DIR").StringsVar(&q.directories)
+	cmd.Flag("snapshot", "Backup, or copy of a member's database. Can be repeated.").
+		PlaceHolder("FILE").StringsVar(&q.backups)
+	cmd.Flag("use", "Running member, data directory or backup to recover from. By default, the one that loses least.").
+		PlaceHolder("SOURCE").StringVar(&q.use)
+	cmd.Flag("member-data-dir", "Data directory of etcd on the members, for the printed commands.").
+		Default(usualDataDir).StringVar(&q.dataDir)
+	addInitialCluster(cmd, &q.initial)
+	return q.run
+}
+
+func (q *repairQuorum) run(ctx context.Context, stdout, stderr io.Writer) error {
+	r, err := q.plan(ctx, stderr)
+	if err != nil {
+		return err
+	}
+
+	if r.Restore != nil {
+		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, dataDir: q.dataDir, kubernetes: "auto"}
+		restore, err := s.plan(ctx, stderr)
+		if err != nil {
+			return err
+		}
+		steps, err := restore.Steps()
+		if err != nil {
+			return err
+		}
+		r.Steps = append(r.Steps, steps...)
+	}
+
+	if q.target.output == "json" {
+		err = printJSON(stdout, r)
+	} else {
+		_, err = io.WriteString(stdout, formatRecovery(&r))
+	}
+	if len(r.Refusals) > 0 {
+		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))
+	}
+	return err
+}
+
+func (q *repairQuorum) plan(ctx context.Context, stderr io.Writer) (none recovery.Recovery, err error) {
+	var request recovery.Request
+	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
+		return none, err
+	}
+	if request.Members, err = parseInitialCluster(q.initial); err != nil {
+		return none, err
+	}
+	if err := q.fetchBackups(ctx, stderr); err != nil {
+		return none, err
+	}
+
+	files, err := recovery.Open(ctx, q.directories, q.backups)
+	if err != nil {
+		return none, err
+	}
+	defer files.Close()
+
+	c, facts, err := q.target.open(ctx)
+	if err != nil {
+		return none, err
+	}
+	defer c.Close()
+
+	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.DifferenceIn(ctx, c)
+	request.Use, request.Command = q.use, q.command(facts.Ctl(nil))
+	if e := c.Settings().Endpoints; len(e) != 1 || !cluster.SameEndpoint(e[0], config.DefaultEndpoint) {
+		request.Endpoints = e
+	}
+	return recovery.Plan(request), nil
+}
+
+// fetchBackups replaces the addresses of objects by the names of their downloaded copies.
+func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err error) {
+	if slices.Contains(q.backups, "") { // A script passes a variable that is empty if there is no backup.
+		fmt.Fprint(stderr, comment("etcd-monitor: warning: --snapshot is empty, and names no backup"))
+		q.backups = slices.DeleteFunc(q.backups, func(name string) bool { return name == "" })
+	}
+
+	for i, name := range q.backups {
+		if q.backups[i], err = q.target.localBackup(ctx, name, stderr); err != nil {
+			return err
+		}
+		if q.use == name {
+			q.use = q.backups[i]
+		}
+	}
+	return nil
+}
+
+// command returns this command line without --use.
+func (q *repairQuorum) command(ctl string) string {
+	words := []string{ctl, "repair quorum"}
+	add := func(flag string, values ...string) {
+		for _, value := range values {
+			words = append(words, flag+"="+config.ShellQuote(value))
+		}
+	}
+
+	add("--data-dir", q.directories...)
+	add("--snapshot", q.backups...)
+	if q.dataDir != usualDataDir {
+		add("--member-data-dir", q.dataDir)
+	}
+	if q.initial != "" {
+		add("--initial-cluster", q.initial)
+	}
+	return strings.Join(words, " ")
+}
+
+func formatRecovery(r *recovery.Recovery) string {
+	var b strings.Builder
+	if len(r.Sources) > 0 {
+		b.WriteString(comment("What is left of cluster " + r.Cluster + ", by raft index:\n" + formatSources(r.Sources)))
+	}
+	if r.Lost != "" {
+		b.WriteString("\n" + comment("What would be lost: "+r.Lost))
+	}
+	if len(r.Choices) > 0 {
+		b.WriteString("\n" + comment("You must choose. Each of these commands prints the steps for one source, and what it loses:"))
+		b.WriteString(strings.Join(r.Choices, "\n") + "\n")
+	}
+	return b.String() + formatSteps(r.Steps)
+}
+
+func formatSources(sources []*recovery.Source) string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "\tSOURCE\tKIND\tMEMBER\tROLE\tCLUSTER ID\tREVISION\tRAFT INDEX\tINTEGRITY")
+
+	for _, s := range sources {
+		mark, revision, index := "", "unknown", "-"
+		if s.Chosen {
+			mark = "used:"
+		}
+		if s.Revision != nil {
+			revision = fmt.Sprint(*s.Revision)
+		}
+		if s.Replays {
+			revision += " + log"
+		}
+		if s.Index != nil {
+			index = fmt.Sprint(*s.Index)
+		}
+
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", mark, ops.ShowKey(s.Name), s.Kind,
+			cmp.Or(s.Member, "-"), cmp.Or(s.Role, "-"), cmp.Or(s.ClusterID, "unknown"), revision, index, integrity(s))
+	}
+	t.Flush()
+	return b.String()
+}
+
+// integrity says no more than what was checked, which depends on the kind of the source.
+func integrity(s *recovery.Source) string {
+	switch {
+	case s.Damage != "":
+		return "damaged"
+	case s.Doubt != "":
+		return "doubtful"
+	case s.Kind == recovery.Backup:
+		return "hash matches"
+	case s.Kind == recovery.RunningMember:
+		return "answers"
+	}
+	return "readable"
+}

@@ -1,0 +1,148 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const snapshotCheckHelp = "Verify an existing backup, whatever tool created it. " +
+	"This checks its hash and restores it to a temporary directory. The result is recorded where serve finds it, and the other tool does not."
+
+type snapshotCheck struct {
+	*backupFlags
+	files    []string
+	noRecord bool
+
+	stdout, stderr io.Writer
+	warned         []string // each warning is printed once, although several backups have the same neighbours
+	moved          int      // number of records that were moved
+}
+
+func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
+	s := &snapshotCheck{}
+	cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().StringsVar(&s.files)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store or belongs to k3s, RKE2, Gardener, OpenShift or kubespray.")
+	cmd.Flag("no-record", "Do not write a record of the result, and do not move or remove records.").BoolVar(&s.noRecord)
+	return s.run
+}
+
+func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error {
+	s.stdout, s.stderr = stdout, stderr
+	s.target.Warn(stderr, withoutConfiguration(s.files...))
+
+	var errs []error
+	checked := 0
+	for _, file := range s.files {
+		if ctx.Err() != nil {
+			return errors.Join(append(errs, cli.Interrupted(ctx, errors.New("interrupted")))...)
+		}
+
+		// A pattern such as etcd-snapshot-* also gives us the records.
+		described, isRecord := backup.Described(file)
+		backend, name, err := s.target.backendOf(ctx, described)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		errs = append(errs, s.moveHazards(ctx, backend, name))
+		if isRecord {
+			s.warn(file + " was not checked: its name is that of a record, not of a backup")
+			continue
+		}
+		errs = append(errs, s.check(ctx, backend, name, file))
+		checked++
+	}
+
+	if err := errors.Join(errs...); err != nil || checked+s.moved > 0 {
+		return err
+	}
+	return errors.New("no backup was checked")
+}
+
+func (s *snapshotCheck) warn(text string) {
+	if !slices.Contains(s.warned, text) {
+		s.warned = append(s.warned, text)
+		fmt.Fprintln(s.stderr, "etcd-monitor: "+textfile.Visible(text))
+	}
+}
+
+// moveHazards moves the records of earlier versions out of the way of the tool that a backup
+// belongs to. It is an error if one stays, because backups may be lost then.
+func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend, name string) error {
+	hazards, err := backup.HazardsNear(ctx, backend, name)
+	if err != nil {
+		s.warn("cannot look for records of earlier versions, which may endanger the backups: " + err.Error())
+	}
+
+	var errs []error
+	for _, h := range hazards {
+		if s.noRecord {
+			s.warn(h.Text + ": run this command without --no-record to move them")
+			continue
+		}
+		moved, err := h.Move(ctx, backend)
+		s.moved += moved
+		s.warn(fmt.Sprintf("%s: %d of them were moved out of its way", h.Text, moved))
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name, file string) error {
+	r, failure := s.test(ctx, file)
+	if !s.noRecord && r.Size > 0 {
+		if err := backup.UpdateRecord(ctx, backend, name, r); err != nil {
+			s.warn("cannot record the result, so serve does not show it: " + err.Error())
+		} else if err := backup.RemoveOrphans(ctx, backend, name); err != nil {
+			s.warn("cannot remove the records of backups that are gone: " + err.Error())
+		}
+	}
+	if failure != nil {
+		return failure
+	}
+
+	if r.Copied {
+		s.warn(copiedDatabaseWarning(file))
+	}
+	if r.Doubt != "" {
+		s.warn(doubtWarning(file, r))
+	}
+	if s.target.output == "json" {
+		return printRecord(s.stdout, "json", file, r)
+	}
+
+	taken := r.TakenAt.Format(time.RFC3339)
+	if !r.SavedByUs() {
+		taken += " judging by the name or time of the file"
+	}
+	_, err := fmt.Fprintf(s.stdout, "%s can be restored: %d keys, revision %d, %d bytes, taken %s\n",
+		file, r.Keys, r.Revision, r.Size, taken)
+	return err
+}
+
+// test restores a backup, and returns its updated record.
+func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, error) {
+	local, done, err := s.localFile(ctx, file)
+	if err != nil {
+		return backup.Record{}, err
+	}
+	defer done()
+
+	r, err := snapshot.Check(ctx, local, cmp.Or(s.work, backup.WorkDirectory(ctx, local)), s.minFree)
+	if err != nil && local != file { // it names a temporary file, or none
+		err = fmt.Errorf("%s: %w", file, err)
+	}
+	return r, err
+}

@@ -1,0 +1,103 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const snapshotDiffHelp = "Show what was added, changed and deleted between two backups. " +
+	"It counts keys and bytes by prefix, or by resource and namespace of Kubernetes. " +
+	"It prints names and sizes, and never values. The exit code is 0 whether or not they differ."
+
+type snapshotDiff struct {
+	*backupFlags
+	files    [2]string
+	prefix   string
+	listKeys bool
+
+	warnings []string // about the backups and their records
+	madeCopy bool     // a backup was downloaded or unpacked
+}
+
+func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
+	s := &snapshotDiff{}
+	cmd.Arg("OLD", "The earlier backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name.").Required().StringVar(&s.files[0])
+	cmd.Arg("NEW", "The later backup.").Required().StringVar(&s.files[1])
+	cmd.Flag("keys", "Also list each key that differs, sorted by name.").BoolVar(&s.listKeys)
+	cmd.Flag("prefix", "Compare only the keys that begin with this.").PlaceHolder("PREFIX").StringVar(&s.prefix)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is packed or in an object store. Default: the directory of the backup, or that of temporary files.")
+	s.several = true
+	return s.run
+}
+
+func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error {
+	s.target.Warn(stderr, withoutConfiguration(s.files[:]...))
+	if file := s.files[1]; !config.IsObjectAddress(file) { // reading OLD can take minutes
+		if _, err := os.Stat(file); err != nil {
+			return fmt.Errorf("%s: %w", file, textfile.Reason(err))
+		}
+	}
+
+	differ := census.NewDiffer()
+	for _, file := range s.files {
+		if err := s.readInto(ctx, differ, file, stderr); err != nil {
+			return cli.Interrupted(ctx, err)
+		}
+	}
+	s.target.Warn(stderr, cli.NoEffect{
+		When:  !s.madeCopy,
+		Flags: "work-dir min-free",
+		Why:   "the backups are read where they are, as they are on disk and not packed",
+	})
+
+	result := differ.Diff(s.prefix, s.listKeys)
+	result.Warnings = append(result.Warnings, s.warnings...)
+	for _, text := range result.Warnings {
+		fmt.Fprintln(stderr, cli.WarningPrefix+textfile.Visible(text))
+	}
+	if s.target.output == "json" {
+		return result.WriteJSON(stdout)
+	}
+	return result.WriteText(stdout)
+}
+
+func (s *snapshotDiff) readInto(ctx context.Context, differ *census.Differ, file string, stderr io.Writer) error {
+	return s.read(ctx, file, stderr, func(local, database string) error {
+		s.madeCopy = s.madeCopy || database != file
+		if err := differ.Read(ctx, database, s.describe(ctx, file, local)); err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		return nil
+	})
+}
+
+// describe returns what the record of a backup says about its origin. The record of a file that
+// was overwritten since does not count, because it may name another cluster.
+func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.DiffBackup {
+	var r backup.Record
+	info, err := os.Stat(local)
+	if err == nil {
+		backend, name := backup.Of(local)
+		r, err = backup.ReadRecord(ctx, backend, backup.File{Name: name, Size: info.Size()})
+	}
+
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.warnings = append(s.warnings, fmt.Sprintf("the record of %s cannot be read: %v", file, err))
+	}
+	if r.Doubt != "" {
+		s.warnings = append(s.warnings, doubtWarning(file, r))
+	}
+	return census.DiffBackup{File: file, Cluster: r.Cluster, ClusterID: r.ClusterID, TakenAt: r.TakenAt}
+}

@@ -1,0 +1,161 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const snapshotRestoreHelp = "Print the commands for restoring a cluster from a backup, for each member. " +
+	"This does not change anything. The members are taken from the backup, unless --initial-cluster is given."
+
+type snapshotRestore struct {
+	target                        *target
+	file, dataDir, initial, token string
+	kubernetes                    string
+	members                       []backup.Member // none for those of the backup
+}
+
+func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
+	s := &snapshotRestore{target: t}
+	cmd.Arg("FILE", "The backup. One in an object store, s3://bucket/name, is downloaded to the current directory.").Required().StringVar(&s.file)
+	cmd.Flag("data-dir", "Data directory of etcd on the members.").Default(usualDataDir).StringVar(&s.dataDir)
+	addInitialCluster(cmd, &s.initial)
+	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
+	cmd.Flag("kubernetes", "Whether the cluster belongs to Kubernetes, whose clients must be made aware of the restore: yes, no, or auto to detect it by its keys.").
+		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
+	return s.run
+}
+
+func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
+	s.target.Warn(stderr, withoutConfiguration(s.file))
+	if s.members, err = parseInitialCluster(s.initial); err != nil {
+		return err
+	}
+	r, err := s.plan(ctx, stderr)
+	if err != nil {
+		return err
+	}
+
+	// Scripts for etcdutl discard the output, and our releases promised the exit code 0. The
+	// warning is a comment, for those who pass both streams to a shell.
+	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
+
+	if s.target.output == "json" {
+		commands, err := r.Commands()
+		if err != nil {
+			return err
+		}
+		byMember := map[string]string{}
+		for i, m := range r.Members {
+			byMember[m.Name] = commands[i]
+			if r.Unpack != "" {
+				byMember[m.Name] = r.Unpack + " && " + commands[i]
+			}
+		}
+		return json.NewEncoder(stdout).Encode(byMember)
+	}
+
+	steps, err := r.Steps()
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+formatSteps(steps))
+	return err
+}
+
+// plan returns how to restore the backup. Its members are those of --initial-cluster, of
+// the record, or of the database.
+func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
+	var none snapshot.Restore
+	dataDir, err := parseDataDir("--data-dir", s.dataDir)
+	if err != nil {
+		return none, err
+	}
+	if s.file, err = s.target.localBackup(ctx, asOperand(s.file), stderr); err != nil {
+		return none, err
+	}
+
+	contents, err := snapshot.Read(s.file)
+	if err != nil {
+		return none, err
+	}
+	if contents.Copied {
+		fmt.Fprint(stderr, comment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
+	}
+
+	r, err := backup.Describe(ctx, s.file)
+	if err != nil {
+		return none, err
+	}
+	if !contents.DescribedBy(r) {
+		r.Members, r.Doubt = nil, ""
+	}
+	if r.Doubt != "" {
+		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+doubtWarning(s.file, r))
+	}
+
+	if len(s.members) > 0 {
+		r.Members = s.members
+	}
+	if len(r.Members) == 0 {
+		r.Members, err = contents.Members(s.file, os.TempDir())
+		if len(r.Members) == 0 {
+			return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required, because neither the backup nor a record next to it has the members"), err))
+		}
+	}
+
+	s.token = cmp.Or(s.token, "etcd-cluster-"+time.Now().UTC().Format("20060102T150405Z"))
+	unpack, file := contents.UnpackCommand(ctx, s.file)
+	restore := snapshot.Restore{
+		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
+		Bump: s.bump(contents, stderr),
+	}
+	if datadir.Contains(s.file) {
+		restore.CopyTo, err = datadir.Outside()
+	}
+	return restore, err
+}
+
+// localBackup returns the file of a backup. One in an object store is downloaded to the current
+// directory, from where it can be copied to the members.
+func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer) (string, error) {
+	if !config.IsObjectAddress(name) {
+		return name, nil
+	}
+
+	local, err := t.download(ctx, name, ".", 0)
+	if err == nil {
+		fmt.Fprint(stderr, comment("etcd-monitor: downloaded "+name+" to "+local))
+	}
+	return local, err
+}
+
+// bump reports whether the restore must raise the revisions, as Kubernetes needs it. If that is
+// unknown, it does: other programs lose only the history, but Kubernetes would use stale caches.
+func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) bool {
+	if s.kubernetes != "auto" {
+		return s.kubernetes == "yes"
+	}
+
+	found, err := contents.Kubernetes(s.file, os.TempDir())
+	if err != nil {
+		// The warning is a comment, because the output may be passed to a shell.
+		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; if it does not, add --kubernetes=no. It is unknown because of %q\n", err.Error())
+		return true
+	}
+	return found
+}

@@ -1,0 +1,205 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// ExitUntested is the exit code if a backup was saved, but could not be tested.
+const ExitUntested = 3
+
+const snapshotSaveHelp = "Save a backup and verify it with a test restore. " +
+	"The file appears, or replaces an existing one, only after the backup is complete, its hash is correct and a restore to a temporary directory has succeeded. " +
+	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, 3 saved, but there was not enough space to verify it."
+
+type snapshotSave struct {
+	*backupFlags
+	file     string
+	keep     int
+	skipTest bool
+	census   bool
+}
+
+func addSnapshotSave(cmd *kingpin.CmdClause, t *target) cli.Action {
+	s := &snapshotSave{}
+	cmd.Arg("FILE", "File to save the backup to, or its address in an object store, such as s3://bucket/prefix. "+
+		"In a directory, the file is named after the cluster and the time. - writes to standard output, without a test restore. "+
+		"Default: the directory set as backups in the configuration.").StringVar(&s.file)
+	cmd.Flag("keep", "Afterwards, keep only this many of the newest backups of the cluster in the directory. "+
+		"Only backups created by ctl are deleted.").PlaceHolder("N").IntVar(&s.keep)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
+	cmd.Flag("no-proof", "Skip the test restore.").BoolVar(&s.skipTest)
+	cmd.Flag("census", "Afterwards, count what the backup holds, as ctl census does. "+
+		"If the configuration has a Pushgateway (benchmark.pushgateway), push the result.").BoolVar(&s.census)
+	return s.run
+}
+
+func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error {
+	c, err := s.target.cluster(ctx)
+	if err != nil {
+		return err
+	}
+	if s.target.commandTimeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, s.target.commandTimeout)
+		defer cancel()
+	}
+	o := s.options(c, s.skipTest, stderr)
+
+	if s.file == "-" && s.keep != 0 {
+		return cli.UsageError(errors.New("--keep needs a directory as FILE"))
+	}
+	if s.file == "-" && s.census {
+		return cli.UsageError(errors.New("--census needs a backup in a file"))
+	}
+	s.target.Warn(stderr, s.noEffect(c)...)
+
+	var counted *census.Census
+	var failure error
+	if s.census {
+		o.Saved = func(file string) { counted, failure = census.Count(file) }
+	}
+
+	if s.file == "-" {
+		r, err := snapshot.Stream(ctx, o, stdout)
+		if err != nil {
+			return fmt.Errorf("snapshot save: %w", err)
+		}
+		return printRecord(stderr, s.target.output, "standard output", r)
+	}
+
+	if s.file == "" {
+		if c.Backups.Place == "" {
+			return cli.UsageError(errors.New("FILE is required, because the configuration has no backup directory for this cluster"))
+		}
+		if strings.ContainsAny(c.Backups.Place, "*?[") {
+			return cli.UsageError(fmt.Errorf("FILE is required, because backups in the configuration is %q, which is not a directory", c.Backups.Place))
+		}
+		s.file = c.Backups.Place + "/"
+	}
+	r, err := s.save(ctx, o, stdout)
+	if err != nil {
+		return err
+	}
+
+	if s.census {
+		if counted != nil {
+			counted.Cluster, counted.ClusterID, counted.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
+			failure = s.target.report(ctx, counted, stdout, stderr)
+		}
+		if failure != nil { // the backup is good all the same
+			o.Notice("the census of the backup failed: " + failure.Error())
+		}
+	}
+
+	if r.ProvenAt.IsZero() && !s.skipTest {
+		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but could not be verified"))
+	}
+	return nil
+}
+
+// noEffect returns the flags that have no effect on where the backup of c goes.
+func (s *snapshotSave) noEffect(c config.Cluster) []cli.NoEffect {
+	return []cli.NoEffect{
+		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
+		{When: s.skipTest && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), Flags: "work-dir", Why: "--no-proof skips the test restore"},
+	}
+}
+
+// save saves a backup on disk or in an object store, and removes old ones there with --keep.
+func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.Writer) (backup.Record, error) {
+	backend, name, named, err := s.destination(o.Cluster)
+	if err != nil {
+		return backup.Record{}, err
+	}
+	if s.keep < 0 || s.keep > 0 && !named {
+		return backup.Record{}, cli.UsageError(errors.New("--keep needs a directory as FILE"))
+	}
+
+	var r backup.Record
+	if config.IsObjectAddress(s.file) {
+		r, err = snapshot.Upload(ctx, o, backend, name)
+	} else {
+		r, err = snapshot.Save(ctx, o, s.file)
+	}
+	if err != nil {
+		return r, fmt.Errorf("snapshot save: %w", err)
+	}
+
+	err = printRecord(stdout, s.target.output, s.file, r)
+	if err != nil || s.keep == 0 {
+		return r, err
+	}
+	removed, err := snapshot.Keep(ctx, backend, r, s.keep, o.Notice)
+	for _, name := range removed {
+		o.Notice(snapshot.Removed(backend, name))
+	}
+	return r, err
+}
+
+// destination returns the backend of the backup and its name there. In a directory, it is named after
+// the cluster and the time. An address in an object store is a directory unless it ends with
+// .db. On disk, a directory with a trailing slash is created, but not its parents: a disk that
+// is not mounted must not go unnoticed.
+func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, name string, named bool, err error) {
+	name = snapshot.Name(c.Name, time.Now())
+	if config.IsObjectAddress(s.file) {
+		named = !strings.HasSuffix(s.file, snapshot.Extension)
+		if named {
+			s.file = strings.TrimSuffix(s.file, "/") + "/" + name
+		}
+		if err := objectstore.CheckTarget(s.file); err != nil {
+			return nil, "", false, cli.UsageError(err)
+		}
+		backend, name, err = objectstore.Of(s.file, c.Backups.Store)
+		return backend, name, named, err
+	}
+
+	if strings.HasSuffix(s.file, "/") {
+		if err := os.Mkdir(s.file, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, "", false, err
+		}
+	}
+	if info, err := os.Stat(s.file); err == nil && info.IsDir() {
+		s.file, named = filepath.Join(s.file, name), true
+	}
+	backend, name = backup.Of(s.file)
+	return backend, name, named, nil
+}
+
+// printRecord describes a backup. The first lines are the same as in etcdctl.
+func printRecord(w io.Writer, form, file string, r backup.Record) error {
+	if form == "json" {
+		return json.NewEncoder(w).Encode(struct {
+			File string `json:"file"`
+			backup.Record
+		}{file, r})
+	}
+	text := fmt.Sprintf("Snapshot saved at %s\nServer version %s\nSize %d bytes, SHA-256 %s\n", file, r.Version, r.Size, r.SHA256)
+	if !r.ProvenAt.IsZero() {
+		text += fmt.Sprintf("Tested by restoring it: %d keys, revision %d\n", r.Keys, r.Revision)
+	}
+	if r.Doubt != "" {
+		text += "Its data may be wrong: " + r.Doubt + "\n"
+	}
+	_, err := io.WriteString(w, text)
+	return err
+}

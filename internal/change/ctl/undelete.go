@@ -1,0 +1,253 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const undeleteHelp = "Bring back deleted keys, from the history of the cluster or from a backup. " +
+	"By default, these are the keys of the latest deletion, with their last values. " +
+	"If another deletion may be meant, it prints a command for each, and refuses --yes. " +
+	"It fails if keys are still missing at the end. " +
+	"It never changes a key that exists, and never prints values."
+
+// A selection returns the chooser that its flags and arguments ask for, or nil if none of them was given.
+type selection func() (undelete.Chooser, error)
+
+// undeleteSelections declare the ways to select keys. A command line uses exactly one.
+var undeleteSelections = []struct {
+	usage   string
+	declare func(*kingpin.CmdClause) selection
+}{
+	{usage: "KEY", declare: selectByKey},
+	{usage: "--namespace, --resource and --name", declare: selectByObject},
+}
+
+func selectByKey(cmd *kingpin.CmdClause) selection {
+	var keys undelete.ByKey
+	given := false // An empty prefix selects all keys.
+	cmd.Arg("KEY", "The key, or with --prefix the beginning of the keys.").
+		Action(func(*kingpin.ParseContext) error { given = true; return nil }).StringVar(&keys.Key)
+	cmd.Flag("prefix", "Select all keys that begin with KEY.").BoolVar(&keys.Prefix)
+
+	return func() (undelete.Chooser, error) {
+		switch {
+		case !given && keys.Prefix:
+			return nil, errors.New(`--prefix needs a KEY; "" selects all keys`)
+		case !given:
+			return nil, nil
+		case keys.Key == "" && !keys.Prefix:
+			return nil, errors.New("KEY is empty; to select all keys, add --prefix")
+		case strings.HasPrefix(keys.Key, ops.OwnPrefix):
+			return nil, fmt.Errorf("the keys below %s are those of etcd-monitor, such as its lock, and are never brought back", ops.OwnPrefix)
+		}
+		return keys, nil
+	}
+}
+
+type undeleteCommand struct {
+	*backupFlags
+	change     *changeFlags
+	selections []selection
+	from       string
+	request    undelete.Request
+
+	// These are set while it runs.
+	chooser undelete.Chooser
+	cluster *ops.Cluster
+	facts   ops.Facts
+}
+
+func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
+	u := &undeleteCommand{change: addChange(cmd, t)}
+	yes := cmd.GetFlag("yes")
+	yes.SetValue(repeatableSwitch{yes.Model().Value})
+	for _, s := range undeleteSelections {
+		u.selections = append(u.selections, s.declare(cmd))
+	}
+
+	cli.SetFlag(cmd, &u.from, "from", "", "Take the values from this backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name. "+
+		"Default: the history of the cluster.", parseBackupName).PlaceHolder("BACKUP")
+	cli.SetFlag(cmd, &u.request.Revision, "rev", "", "Bring back all selected keys that existed at this revision and were deleted after it, with the values that they had then. "+
+		"Default: the revision before the latest deletion.", parseRevision).PlaceHolder("REVISION")
+	cli.SetFlag(cmd, &u.request.Deletion, "deletion", "", "Undo only the deletion at this revision in the table of the plan, "+
+		"or those in a range such as 12-40. Default: the latest one, or with --rev all after it.",
+		undelete.ParseSpan).PlaceHolder("REVISIONS")
+	cmd.Flag("without-lease", "Also bring back keys whose lease is gone. They get no lease, and never expire.").BoolVar(&u.request.WithoutLease)
+	cmd.Flag("force", "Override the refusals that name this flag, such as that of a backup of another cluster.").BoolVar(&u.request.Force)
+	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, and for a copy of a backup that is packed or in an object store. "+
+		"Default: that of temporary files, and for a packed backup its own.")
+	u.several = true // The snapshot always needs the flags for temporary files.
+	return u.run
+}
+
+// parseBackupName rejects an empty name, such as that of an unset variable, which would select the history.
+func parseBackupName(text string) (string, error) {
+	if text == "" {
+		return "", errors.New("the name of the backup is empty")
+	}
+	return text, nil
+}
+
+func parseRevision(text string) (int64, error) {
+	revision, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || revision < 1 {
+		return 0, errors.New("not a revision, which is a number from 1 on")
+	}
+	return revision, nil
+}
+
+// selected returns the one chooser that the command line asks for.
+func (u *undeleteCommand) selected() (undelete.Chooser, error) {
+	var choosers []undelete.Chooser
+	var usages []string
+	for i, s := range u.selections {
+		chooser, err := s()
+		if err != nil {
+			return nil, err
+		}
+		if chooser != nil {
+			choosers = append(choosers, chooser)
+		}
+		usages = append(usages, undeleteSelections[i].usage)
+	}
+
+	switch len(choosers) {
+	case 0:
+		return nil, errors.New("select what to bring back, with " + strings.Join(usages, ", or with "))
+	case 1:
+		return choosers[0], nil
+	}
+	return nil, errors.New("select what to bring back either with " + strings.Join(usages, ", or with "))
+}
+
+func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
+	if u.chooser, err = u.selected(); err != nil {
+		return cli.UsageError(err)
+	}
+	if u.cluster, u.facts, err = u.target.open(ctx); err != nil {
+		return err
+	}
+	defer u.cluster.Close()
+	u.request.Ctl = u.target.command(u.cluster.Settings())
+
+	// A cluster that must not be changed is not asked for a snapshot.
+	if p := (ops.Undelete{}).Plan(u.facts); len(p.Refusals) > 0 {
+		p.Keys = nil
+		return u.change.execute(ctx, u.cluster, ops.Undelete{}, p, stdout, stderr)
+	}
+
+	if u.from == "" {
+		return cli.Interrupted(ctx, u.undelete(ctx, nil, stdout, stderr))
+	}
+	// The backup is read first, so that the snapshot of the cluster is as new as possible.
+	return cli.Interrupted(ctx, u.withBackup(ctx, u.from, stderr, func(b *openBackup) error { return u.undelete(ctx, b, stdout, stderr) }))
+}
+
+// undelete plans and executes the operation. from is nil for the history.
+func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout, stderr io.Writer) error {
+	live, closeLive, err := u.snapshot(ctx, stderr)
+	if err != nil {
+		return err
+	}
+	defer closeLive()
+	u.request.Live = live
+
+	prepared, err := u.prepare(ctx, u.request, from)
+	if err != nil {
+		return err
+	}
+	u.addCommands(&prepared)
+
+	var inBackups []string
+	if prepared.NeedsBackup {
+		inBackups = u.findBackup(ctx, prepared, stderr)
+		prepared.Advice = append(prepared.Advice, inBackups...)
+	}
+	u.change.countKeys = func(finished bool) *ops.KeyResult { return u.countMissing(ctx, &prepared, inBackups, finished) }
+
+	// The snapshot may have taken minutes.
+	facts, err := u.cluster.Observe(ctx)
+	if err != nil {
+		return err
+	}
+	return u.change.execute(ctx, u.cluster, prepared.Undelete, prepared.Plan(facts), stdout, stderr)
+}
+
+func (u *undeleteCommand) prepare(ctx context.Context, r undelete.Request, from *openBackup) (undelete.Prepared, error) {
+	if from != nil {
+		r.Backup = from.database
+		r.Origin = undelete.OriginOf(r, from.file, from.record, &u.facts.Verdict)
+	}
+	return undelete.Prepare(ctx, u.chooser, r)
+}
+
+// snapshot returns a new snapshot of the cluster. The caller must call done.
+func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *undelete.Database, done func(), err error) {
+	directory, remove, err := backup.TempDir(cmp.Or(u.work, os.TempDir()), "etcd-monitor-undelete")
+	if err != nil {
+		return nil, nil, fmt.Errorf("no directory for a temporary snapshot, see --work-dir: %w", err)
+	}
+	// An open file stays readable without its name, so a kill leaves no copy of the data behind. Windows
+	// removes it only after it is closed.
+	defer remove()
+
+	file := filepath.Join(directory, "db")
+	err = u.cluster.GuardSnapshot(ctx, &u.facts, func(ctx context.Context) error {
+		_, err := snapshot.Save(ctx, u.options(u.cluster.Settings(), true, stderr), file)
+		return err
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("take a snapshot, in which to find the deletions: %w", err)
+	}
+
+	if d, err = undelete.Open(ctx, file, "the cluster"); err != nil {
+		return nil, nil, err
+	}
+	return d, func() {
+		_ = d.Close() // It was only read.
+		remove()
+	}, nil
+}
+
+// openBackup is a backup that is being read.
+type openBackup struct {
+	database *undelete.Database
+	file     string // of the database, which may be a temporary copy
+	record   backup.Record
+}
+
+// withBackup checks a backup, and keeps it open while it calls use.
+func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io.Writer, use func(*openBackup) error) error {
+	return u.read(ctx, name, stderr, func(local, file string) error {
+		record, err := backup.Describe(ctx, local)
+		if err != nil {
+			return err
+		}
+		if record.Doubt != "" {
+			fmt.Fprintln(stderr, "etcd-monitor: "+doubtWarning(name, record))
+		}
+
+		database, err := undelete.Open(ctx, file, "the backup "+ops.ShowKey(name))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = database.Close() }()
+		return use(&openBackup{database: database, file: file, record: record})
+	})
+}

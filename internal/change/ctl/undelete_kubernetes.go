@@ -1,0 +1,36 @@
+package ctl
+
+import (
+	"errors"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+func selectByObject(cmd *kingpin.CmdClause) selection {
+	var objects undelete.ByObject
+	cli.SetFlag(cmd, &objects.Namespace, "namespace", "", "Select this namespace of Kubernetes with its content, or with --resource only objects in it.",
+		parseSelector).PlaceHolder("NAMESPACE")
+	cli.SetFlag(cmd, &objects.Resource, "resource", "", "Select objects of this resource of Kubernetes, such as deployments, crd or widgets.example.com, "+
+		"with all that was deleted along with them.", parseSelector).PlaceHolder("RESOURCE")
+	cli.SetFlag(cmd, &objects.Name, "name", "", "Select only the object of --resource that has this name.", parseSelector).PlaceHolder("NAME")
+	cli.SetFlag(cmd, &objects.Prefix, "etcd-prefix", "", "Select among the objects of the API server that has this --etcd-prefix. "+
+		"Default: the only one in the database.", parseSelector).PlaceHolder("PREFIX")
+
+	return func() (undelete.Chooser, error) {
+		if objects == (undelete.ByObject{}) {
+			return nil, nil
+		}
+		return objects, objects.Check()
+	}
+}
+
+// parseSelector rejects an empty value, such as that of an unset variable, which would select more.
+func parseSelector(text string) (string, error) {
+	if text == "" {
+		return "", errors.New("it is empty")
+	}
+	return text, nil
+}

@@ -1,0 +1,69 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// countMissing asks the cluster which keys of the chosen deletions are missing at the end. inBackups says where
+// to get those that the source lacks. finished is false if the run was interrupted or has failed.
+func (u *undeleteCommand) countMissing(
+	ctx context.Context, p *undelete.Prepared, inBackups []string, finished bool,
+) *ops.KeyResult {
+	result := &ops.KeyResult{Uncounted: p.Uncounted, Advice: []string{}}
+	keys, unavailable := slices.Clone(p.Existing), map[string]bool{}
+	for _, stage := range p.Stages {
+		keys = append(keys, stage.Keys...)
+	}
+	for _, key := range p.Unavailable {
+		keys, unavailable[key] = append(keys, ops.NewKey{Key: key}), true
+	}
+
+	// The count matters most after an interruption. Each of its requests has a timeout.
+	missing, err := u.cluster.MissingKeys(context.WithoutCancel(ctx), keys)
+	if err != nil {
+		result.Uncounted = "the cluster could not be asked (" + err.Error() + ")"
+	} else {
+		result.Missing = []string{}
+	}
+
+	var compacted int
+	for _, key := range missing {
+		result.Missing = append(result.Missing, ops.ShowKey(key))
+		if unavailable[key] {
+			compacted++
+		}
+	}
+
+	if compacted > 0 || p.Uncounted != "" {
+		result.Advice = append(result.Advice, inBackups...)
+	}
+	switch again := len(missing) - compacted; {
+	case !finished || err != nil:
+		result.Advice = append(result.Advice, "To continue exactly this run: "+u.sameSource(p.Span))
+	case again > 0:
+		result.Advice = append(result.Advice, fmt.Sprintf("Another client has deleted %s again. "+
+			"Stop it, and then find its deletions with: %s",
+			cluster.Count(again, "key"), u.command("", 0, undelete.Span{}, "--dry-run")))
+	}
+	return result
+}
+
+// incomplete returns an error unless it is known that no key is missing.
+func incomplete(r *ops.KeyResult) error {
+	switch {
+	case r.Uncounted != "" && len(r.Missing) > 0:
+		return fmt.Errorf("the cluster still lacks %s, and perhaps more, because %s",
+			cluster.Count(len(r.Missing), "deleted key"), r.Uncounted)
+	case r.Uncounted != "":
+		return fmt.Errorf("it is unknown how many keys are still missing, because %s", r.Uncounted)
+	case len(r.Missing) > 0:
+		return fmt.Errorf("the cluster still lacks %s", cluster.Count(len(r.Missing), "deleted key"))
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
+)
+
+// maxSearchedBackups is how many backups are searched for the keys. Each is read as a whole.
+const maxSearchedBackups = 10
+
+// findBackup returns advice that names the newest of the configured backups that has keys which a plan lacks.
+// Its commands ask for confirmation, because the operator has not seen their plans.
+func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepared, stderr io.Writer) (advice []string) {
+	r := u.request
+	r.Deletion = cmp.Or(lacking.Search, lacking.Span, r.Deletion)
+	howToLook := "To see what a backup would bring back: " + u.command("BACKUP", r.Revision, r.Deletion, "--dry-run")
+	names, err := u.backups(ctx)
+	if err != nil {
+		return []string{"No backup was searched: " + textfile.Visible(err.Error()) + ".", howToLook}
+	}
+
+	searched := names[:min(len(names), maxSearchedBackups)]
+	inHistory := false
+	for _, name := range searched {
+		fmt.Fprintln(stderr, "etcd-monitor: looking for the keys in "+ops.ShowKey(name))
+		var p undelete.Prepared
+		var end int64
+		err := u.withBackup(ctx, name, stderr, func(b *openBackup) (err error) {
+			end = b.database.Revision
+			p, err = u.prepare(ctx, r, b)
+			return err
+		})
+
+		// If the backup has several deletions that may be meant, its plan must offer them.
+		deletion, found := p.Span, p.Beyond(lacking)
+		if len(p.Options) > 1 || (len(p.Options) == 1 && found == 0) {
+			deletion = r.Deletion
+		}
+		command := u.command(name, r.Revision, deletion)
+
+		switch {
+		case ctx.Err() != nil:
+			return advice
+		case err != nil:
+			advice = append(advice, "A backup could not be searched: "+textfile.Visible(err.Error())+".")
+		case found == 0 && !deletion.IsZero(), found+len(p.Options) == 0:
+		case len(p.Refusals) > 0:
+			advice = append(advice, fmt.Sprintf("%s has missing keys, but %s.", ops.ShowKey(name), p.Refusals[0]))
+		case p.Span.Last > end:
+			return append(advice, fmt.Sprintf("The newest backup found from before a deletion ends at revision %d: %s",
+				end, command))
+		case !inHistory:
+			inHistory = true
+			advice = append(advice, fmt.Sprintf("The backup that ends at revision %d has a deletion in its own history: %s",
+				end, command))
+		}
+	}
+
+	if len(searched) < len(names) {
+		return append(advice, fmt.Sprintf("Only the newest %d of %d backups were searched.", len(searched), len(names)), howToLook)
+	}
+	if len(advice) == 0 {
+		return []string{fmt.Sprintf("Found %s of the cluster, and no further keys to bring back.",
+			cluster.Count(len(names), "backup")), howToLook}
+	}
+	return advice
+}
+
+// backups returns the paths or addresses of the configured backups of the cluster, the newest first.
+func (u *undeleteCommand) backups(ctx context.Context) ([]string, error) {
+	settings := u.cluster.Settings()
+	if settings.Backups.Place == "" {
+		return nil, errors.New("the configuration does not say where they are (backup.directory)")
+	}
+	backend, err := objectstore.Find(settings.Backups.Place, settings.Backups.Store)
+	if err != nil {
+		return nil, err
+	}
+	state, err := new(backup.Finder).Scan(ctx, backend, backup.Owner{Name: settings.Name, ID: u.facts.MainCluster.String()})
+	if err != nil {
+		return nil, err
+	}
+
+	slices.SortStableFunc(state.All, func(a, b backup.Found) int { return backup.Compare(a.Record, b.Record) })
+	var names []string
+	for _, found := range slices.Backward(state.All) {
+		names = append(names, backend.Path(found.Name))
+	}
+	return names, nil
+}

@@ -1,0 +1,66 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+const unlockHelp = "Release the lock of an operation that has crashed. The lock prevents two operations on the same cluster. " +
+	"Prints the owner first: make sure that its operation has ended."
+
+// Unlocked is the output of unlock in JSON.
+type Unlocked struct {
+	Holders  []ops.Holder `json:"holders"`
+	Released bool         `json:"released"`
+}
+
+func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
+	change := addChange(cmd, t)
+	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		c, _, err := t.open(ctx)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		holders, err := c.Holders(ctx)
+		if err != nil {
+			return err
+		}
+
+		if t.output != "json" {
+			_, err := change.release(ctx, c, holders, stdout, stderr)
+			return err
+		}
+		released, err := change.release(ctx, c, holders, stderr, stderr)
+		return errors.Join(err, printJSON(stdout, Unlocked{append([]ops.Holder{}, holders...), released}))
+	}
+}
+
+// release prints the holders of the lock to text, and releases it if that is confirmed.
+func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops.Holder, text, stderr io.Writer) (released bool, err error) {
+	for _, h := range holders {
+		_, _ = fmt.Fprintf(text, "The lock is held by %s.\n", h)
+	}
+	switch {
+	case len(holders) == 0:
+		_, err = fmt.Fprintln(text, "The cluster is not locked.")
+		return false, err
+	case f.dryRun:
+		return false, nil
+	case !f.yes && !f.target.confirm(stderr):
+		return false, errNotConfirmed
+	}
+
+	if err := c.Unlock(ctx, holders); err != nil {
+		return false, err
+	}
+	_, err = fmt.Fprintln(text, "The lock was released.")
+	return true, err
+}

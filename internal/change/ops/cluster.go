@@ -1,0 +1,364 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	// callTimeout bounds a call that needs a quorum.
+	callTimeout = 7 * time.Second
+	// standstillTimeout bounds a defragmentation or compaction. It is long enough
+	// for hundreds of gigabytes. If a member dies meanwhile, pings detect that
+	// much earlier.
+	standstillTimeout = 2 * time.Hour
+	// findTimeout is how long to search for members that no endpoint leads to.
+	findTimeout = 5 * time.Second
+	// metricsAge is the maximum age of the members' own metrics.
+	metricsAge = 5 * time.Second
+)
+
+// Options say which cluster to change, and on whose behalf.
+type Options struct {
+	Cluster  config.Cluster // with the credentials for operations
+	By       string         // user who started the operation, for the lock
+	Logger   *slog.Logger
+	Timeouts Timeouts // default DefaultTimeouts
+	// Ctl and Trust are passed on to the [Facts].
+	Ctl   func(endpoints []string) string
+	Trust string
+}
+
+// Cluster is a cluster that operations can change. It is safe for concurrent use.
+type Cluster struct {
+	opts     Options
+	observer *observe.Observer
+	metrics  *membermetrics.Reader
+
+	mu         sync.Mutex // guards the fields below
+	conns      map[string]*etcd.Conn
+	last       Facts
+	kubernetes cluster.Opt[bool]
+	names      map[cluster.ID]string // see addedNames
+	stale      []cluster.ID          // see staleNames
+	compared   *Comparison           // the last one; nil before the first
+}
+
+// Open returns a Cluster. It is not an error if the cluster cannot be reached.
+func Open(o Options) (*Cluster, error) {
+	if o.Timeouts == (Timeouts{}) {
+		o.Timeouts = DefaultTimeouts
+	}
+	observer, err := observe.New(observe.Options{Cluster: o.Cluster, Logger: o.Logger})
+	if err != nil {
+		return nil, err
+	}
+	return &Cluster{
+		opts: o, observer: observer, conns: map[string]*etcd.Conn{}, names: map[cluster.ID]string{},
+		metrics: membermetrics.New(membermetrics.Options{Cluster: o.Cluster.Name, DialTimeout: o.Cluster.DialTimeout}),
+	}, nil
+}
+
+// Settings returns those with which the cluster was opened.
+func (c *Cluster) Settings() config.Cluster { return c.opts.Cluster }
+
+// Close ends all connections.
+func (c *Cluster) Close() {
+	c.mu.Lock()
+	conns := c.conns
+	c.conns = map[string]*etcd.Conn{}
+	c.mu.Unlock()
+	for _, conn := range conns {
+		conn.Close()
+	}
+	c.metrics.Close()
+	c.observer.Close()
+}
+
+// Observe queries all members of the cluster. The first call also waits for members
+// that can only be found through the member list.
+func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
+	end := time.Now().Add(findTimeout)
+	for {
+		f, err := c.observe(ctx)
+		unseen := slices.ContainsFunc(f.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
+		if err != nil {
+			return f, err
+		}
+		if f.Up && !unseen || time.Now().After(end) {
+			return c.confirmRevisions(ctx, f)
+		}
+		if !background.Sleep(ctx, pollInterval) {
+			return f, nil
+		}
+	}
+}
+
+// observe implements clusterClient.
+func (c *Cluster) observe(ctx context.Context) (Facts, error) {
+	round := c.observer.Observe(ctx)
+	if err := ctx.Err(); err != nil {
+		return Facts{}, err
+	}
+
+	c.metrics.FollowMembers(c.opts.Cluster, c.observer)
+	c.metrics.Refresh(ctx, metricsAge, make(chan struct{}, 8))
+	f := Facts{
+		Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(),
+		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),
+	}
+	f.Findings = c.observer.Mark().At(f.Now).Findings
+	f.Ctl, f.Trust, f.Endpoints = c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
+	for _, e := range c.observer.Members() {
+		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
+	}
+
+	c.mu.Lock()
+	f.Data = c.compared
+	c.last = f
+	usedByKubernetes := c.kubernetes
+	c.mu.Unlock()
+
+	if !usedByKubernetes.OK && cluster.IsTrue(f.HasQuorum) {
+		usedByKubernetes = c.findKubernetes(ctx)
+	}
+	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(usedByKubernetes), !usedByKubernetes.OK
+	f.AddedNames = c.addedNames(ctx, &f)
+	return f, nil
+}
+
+// Plan plans an operation for the current state of the cluster. It calls incomplete if the plan
+// lacks the largest prefixes, although it should have them.
+func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete func(error)) Plan {
+	if _, wanted := o.(RepairNoSpace); wanted && len(f.healthyVoters()) > 0 {
+		var err error
+		if f.Prefixes, err = c.Prefixes(ctx); err != nil {
+			incomplete(err)
+		}
+	}
+	if compares(o) {
+		c.compare(ctx, &f)
+	}
+	return o.Plan(f)
+}
+
+// Run carries out a plan as far as that is safe, and calls onProgress after every
+// change. It returns an error unless everything was done: Locked if another
+// operation is running, Refused if the cluster no longer allows the plan. If ctx
+// ends, Run stops between two steps.
+func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(Result)) (Result, error) {
+	if _, err := c.Observe(ctx); err != nil { // the lock needs to know the members
+		return Result{Operation: p.Operation, Cluster: p.Cluster, State: Failed, Error: err.Error(), Started: time.Now().UTC(), Steps: []StepResult{}}, err
+	}
+	r := runner{client: c, timeouts: c.opts.Timeouts, onProgress: onProgress}
+	return r.run(ctx, o, p)
+}
+
+// conn returns a connection that leads to the member.
+func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
+	for _, e := range c.observer.Members() {
+		if e.Member != id {
+			continue
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if conn := c.conns[e.URL]; conn != nil {
+			return conn, nil
+		}
+		conn, err := c.observer.Dialer().Dial(e.Address)
+		if err == nil {
+			c.conns[e.URL] = conn
+		}
+		return conn, err
+	}
+	return nil, fmt.Errorf("no endpoint leads to member %s", id)
+}
+
+// callMember makes one call through that member, after checking that the connection leads
+// to it.
+func (c *Cluster) callMember(ctx context.Context, id cluster.ID, limit time.Duration, call func(context.Context, *etcd.Conn) error) error {
+	conn, err := c.conn(id)
+	if err != nil {
+		return err
+	}
+
+	st, failure := conn.Status(ctx)
+	if failure != nil {
+		return fmt.Errorf("check the status of the member: %s", failure.Text)
+	}
+	if st.MemberID != id {
+		return fmt.Errorf("member %s answers at %s, not %s: a load balancer cannot be used for that", st.MemberID, conn.URL, id)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return conn.Call(ctx, func(ctx context.Context) error { return call(ctx, conn) })
+}
+
+// retry makes a call through one member after the other until etcd returns
+// success or a final error. The call may be executed several times.
+func (c *Cluster) retry(ctx context.Context, call func(context.Context, *etcd.Conn) error) error {
+	err := errors.New("no member of the cluster could be reached")
+	for {
+		for _, id := range c.voters() {
+			conn, dialErr := c.conn(id)
+			if dialErr != nil {
+				continue
+			}
+
+			once, cancel := context.WithTimeout(ctx, callTimeout)
+			err = conn.Call(once, func(ctx context.Context) error { return call(ctx, conn) })
+			cancel()
+			if err == nil || !retryable(err) {
+				return err
+			}
+			if ctx.Err() != nil {
+				return fmt.Errorf("%w (%w)", rpctypes.Error(err), ctx.Err())
+			}
+		}
+
+		if !background.Sleep(ctx, pollInterval) {
+			return fmt.Errorf("%w (%w)", rpctypes.Error(err), ctx.Err())
+		}
+	}
+}
+
+// retryFor is retry with a time limit.
+func (c *Cluster) retryFor(ctx context.Context, limit time.Duration, call func(context.Context, *etcd.Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return c.retry(ctx, call)
+}
+
+// read reads keys through any member.
+func (c *Cluster) read(ctx context.Context, r *pb.RangeRequest) (resp *pb.RangeResponse, err error) {
+	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) (err error) {
+		resp, err = conn.KV.Range(ctx, r)
+		return err
+	})
+	return resp, err
+}
+
+// proposalDropped is what a leader answers while it hands over the leadership.
+const proposalDropped = "raft proposal dropped"
+
+// retryable reports whether a failed call may succeed if it is repeated.
+func retryable(err error) bool {
+	etcdErr := rpctypes.Error(err) // found by its text
+	if errors.Is(etcdErr, rpctypes.ErrAuthOldRevision) || errors.Is(etcdErr, rpctypes.ErrTooManyRequests) {
+		return true // the latter while a member catches up
+	}
+	switch status.Code(err) {
+	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Aborted:
+		return true
+	case codes.Unknown: // 3.4 and early 3.5 releases return some timeouts like this
+		text := status.Convert(err).Message()
+		return etcd.LeaderChanged(text) || text == context.DeadlineExceeded.Error() || text == proposalDropped
+	}
+	return false
+}
+
+// voters returns the members to ask: first the leader, then the others that were
+// healthy in the last round, then the rest.
+func (c *Cluster) voters() []cluster.ID {
+	c.mu.Lock()
+	f := c.last
+	c.mu.Unlock()
+
+	var healthy, others []cluster.ID
+	for i := range f.Members {
+		switch m := &f.Members[i]; {
+		case m.Learner || !m.Started:
+		case unhealthyReason(m) != "":
+			others = append(others, m.ID)
+		case m.ID == f.Leader.Leader:
+			healthy = slices.Insert(healthy, 0, m.ID)
+		default:
+			healthy = append(healthy, m.ID)
+		}
+	}
+	return append(healthy, others...)
+}
+
+// clients implements clusterClient.
+func (c *Cluster) clients(f Facts) *clients {
+	var ids []cluster.ID
+	for _, m := range f.healthyVoters() {
+		ids = append(ids, m.ID)
+	}
+	return newClients(ids, func(ctx context.Context, id cluster.ID) {
+		if conn, err := c.conn(id); err == nil {
+			conn.ConfirmingRead(ctx)
+		}
+	})
+}
+
+func (c *Cluster) defragment(ctx context.Context, id cluster.ID) error {
+	return c.callMember(ctx, id, standstillTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Maintenance.Defragment(ctx, &pb.DefragmentRequest{})
+		return err
+	})
+}
+
+func (c *Cluster) moveLeader(ctx context.Context, from, to cluster.ID) error {
+	return c.callMember(ctx, from, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Maintenance.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(to)})
+		return err
+	})
+}
+
+// compact returns when one member has removed the old revisions. The others may
+// still be busy with that.
+func (c *Cluster) compact(ctx context.Context, revision int64) error {
+	ids := c.voters()
+	if len(ids) == 0 {
+		return errors.New("no member of the cluster could be reached")
+	}
+	err := c.callMember(ctx, ids[0], standstillTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.KV.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
+		return err
+	})
+	if errors.Is(err, rpctypes.ErrCompacted) {
+		return nil // already compacted by someone else
+	}
+	return err
+}
+
+func (c *Cluster) disarm(ctx context.Context, a cluster.Alarm) error {
+	return c.alarm(ctx, pb.AlarmRequest_DEACTIVATE, a)
+}
+
+func (c *Cluster) raise(ctx context.Context, a cluster.Alarm) error {
+	return c.alarm(ctx, pb.AlarmRequest_ACTIVATE, a)
+}
+
+func (c *Cluster) alarm(ctx context.Context, action pb.AlarmRequest_AlarmAction, a cluster.Alarm) error {
+	kind, known := pb.AlarmType_value[a.Type]
+	if !known {
+		return fmt.Errorf("there is no alarm %q", a.Type)
+	}
+	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Maintenance.Alarm(ctx, &pb.AlarmRequest{
+			Action: action, MemberID: uint64(a.Member), Alarm: pb.AlarmType(kind),
+		})
+		return err
+	})
+}

@@ -1,0 +1,285 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+)
+
+// defragmentRate is the assumed speed of a defragmentation, in bytes in use per
+// second, if there was no earlier run. Small machines with slow disks reach it.
+const defragmentRate = 50 << 20
+
+// transferThreshold is the standstill, in seconds, from which a leader first hands over
+// the leadership. That is not free: etcd drops the writes that other members
+// forward to the leader in these milliseconds, and their clients get a timeout
+// after seven seconds. While a leader stands still, writes through the other
+// members continue, but leases are not renewed. Three seconds are safe for leases
+// of five seconds or more, which clients renew after a third of that time.
+const transferThreshold = 3
+
+// livenessThreshold is the standstill, in seconds, from which a liveness probe may end a
+// member. kubeadm's probe reads a key.
+const livenessThreshold = 60
+
+// Defragment releases the unused space in the members' database files, one member
+// after the other, the leader last.
+type Defragment struct {
+	config.Defragment
+	// Members limits it to the members with these names; empty means all.
+	Members []string
+	// Outage accepts that clients have to wait. With one or two voting members
+	// this cannot be avoided, nor if members have failed while NOSPACE is raised.
+	Outage bool
+}
+
+// Name implements Operation.
+func (Defragment) Name() string { return "defragment" }
+
+// Plan implements Operation.
+func (d Defragment) Plan(f Facts) Plan {
+	p := newPlan(d, &f)
+	p.pause = d.Pause
+	if err := f.checkHours(d.Hours); err != nil {
+		p.refuse(err)
+		p.advise("Wait for these hours, or run it at any time with --hours=''.")
+	}
+
+	needsOutage := d.addAll(&p, &f)
+	if needsOutage {
+		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
+	}
+	if len(p.Steps) == 0 && len(p.Refusals) == 0 {
+		f.refuseUnmeasured(&p)
+	}
+
+	for _, db := range f.survey().Databases {
+		skipped := func(l LeftOut) bool { return l.Member == db.Label }
+		sizes, known := databaseOf(db.Member)
+		if db.Learner && slices.ContainsFunc(p.LeftOut, skipped) && (db.Full() || known && sizes.gain() >= d.MinGain) {
+			p.advise(space.ShrinkLearner(db).String())
+		}
+	}
+	return p
+}
+
+// refuseUnmeasured keeps a plan without steps from saying that there is nothing to do, if a voting
+// member was left out because too little is known about it.
+func (f *Facts) refuseUnmeasured(p *Plan) {
+	for _, l := range p.LeftOut {
+		m := &f.Members[slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Label == l.Member })]
+		_, sized := databaseOf(m)
+		if !m.Learner && m.Started && (unhealthyReason(m) != "" || !sized || l.Why == unknownQuota) {
+			p.refuse(fmt.Errorf("it is unknown whether %s needs a defragmentation, because %s", m.Label, l.Why))
+		}
+	}
+}
+
+// addAll adds the steps for the chosen members, or refuses. It reports whether the plan is
+// refused because an outage was not accepted.
+func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
+	members, err := f.selectMembers(d.Members)
+	if err != nil {
+		p.refuse(err)
+		return false
+	}
+	if busy := f.defragmentingMember(); busy != "" {
+		p.refuse(errors.New(busy + " is already being defragmented"))
+		p.advise("Wait until it answers again, and repeat this command.")
+		return false
+	}
+
+	for _, m := range members {
+		if why := d.skipReason(f, m); why != "" {
+			p.LeftOut = append(p.LeftOut, LeftOut{m.Label, why})
+			continue
+		}
+		if err := f.checkCanSpare(m.ID, d.Outage); err != nil {
+			p.refuse(err)
+			p.Advice = append(p.Advice, f.failedVoterAdvice()...)
+			return f.checkCanSpare(m.ID, true) == nil
+		}
+		d.add(p, f, m)
+	}
+
+	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessThreshold }
+	if (f.Kubernetes || f.KubernetesUnknown) && slices.ContainsFunc(p.Steps, long) {
+		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: increase failureThreshold in the manifest of etcd first.")
+	}
+	return false
+}
+
+// failedVoterAdvice says what to do about the voting members that are down or have never started.
+func (f *Facts) failedVoterAdvice() (advice []string) {
+	if f.checkChangeable() != nil {
+		return nil // No member can be removed.
+	}
+	for i := range f.Members {
+		m := &f.Members[i]
+		failed := !m.Started || cluster.IsFalse(m.Up) && !m.Unreached
+		if !m.Learner && failed && f.checkRemovable(m.ID) == nil {
+			advice = append(advice, fmt.Sprintf("Start %s, and repeat this command. If it is lost for good, remove it first: %s.",
+				m.Label, f.quoted("member remove", config.ShellQuote(reference(m)))))
+		}
+	}
+	return advice
+}
+
+// defragment does the step. A full disk is easily taken for a full quota, so the error tells them apart.
+func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
+	err := c.defragment(ctx, s.member)
+	if err == nil || !strings.Contains(err.Error(), "no space left on device") {
+		return err
+	}
+
+	need := "its data"
+	if data, known := f.survey().Data().Get(); known {
+		need += ", up to " + cluster.Bytes(data)
+	}
+	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
+		"Enlarge that disk or free space on it, but delete nothing in the data directory of etcd. Then repeat this command", err, s.Member, need)
+}
+
+// checkHours returns an error outside the hours, unless the cluster accepts no writes.
+func (f *Facts) checkHours(hours config.Hours) error {
+	if hours.Contains(f.Now) || f.NoSpace() {
+		return nil
+	}
+	return fmt.Errorf("it is %s, outside the allowed hours %s", f.Now.Format("15:04"), hours)
+}
+
+// add adds the steps for one member.
+func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
+	db, _ := databaseOf(m) // A member whose sizes are unknown was left out.
+	gain := db.gain()
+	standstill, basis := f.standstill(m.ID, db)
+
+	if m.ID == f.Leader.Leader && f.voters() > 1 && standstill >= transferThreshold {
+		if transferee := f.bestTransferee(m.ID); transferee != nil {
+			s := p.step(MoveLeader, m, fmt.Sprintf("%s hands the leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
+			s.hours, s.minGain = d.Hours, d.MinGain
+		}
+	}
+
+	s := p.step(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
+		m.Label, cluster.Bytes(float64(gain)), cluster.Bytes(float64(db.size)), seconds(standstill), basis))
+	s.Gain, s.Standstill, s.accepted = &gain, &standstill, d.Outage
+	s.hours, s.minGain = d.Hours, d.MinGain
+}
+
+const unknownQuota = "its quota is not known"
+
+// skipReason returns why a member is not defragmented, or "" if it is.
+func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
+	if why := unhealthyReason(m); why != "" {
+		return why
+	}
+	if m.Learner {
+		return "learners cannot be defragmented"
+	}
+
+	db, sized := databaseOf(m)
+	if !sized {
+		return "it does not report the size of its database"
+	}
+
+	gain := db.gain()
+	if f.NoSpace() {
+		return ""
+	}
+	if gain < d.MinGain {
+		return fmt.Sprintf("it would free only %s, less than %s", cluster.Bytes(float64(gain)), cluster.Bytes(float64(d.MinGain)))
+	}
+
+	quota, known := f.Quotas[m.ID]
+	if fraction := float64(db.size) / quota.Bytes; d.MinQuotaShare > 0 && known && fraction < d.MinQuotaShare {
+		return fmt.Sprintf("its database takes %.0f %% of the quota, less than %.0f %%", fraction*100, d.MinQuotaShare*100)
+	}
+	if d.MinQuotaShare > 0 && !known {
+		return unknownQuota
+	}
+	return ""
+}
+
+// database has the sizes of a member's database, in bytes.
+type database struct{ size, used int64 }
+
+// databaseOf returns the sizes, and whether both are known.
+func databaseOf(m *cluster.Member) (database, bool) {
+	if m.Status == nil {
+		return database{}, false
+	}
+	size, sizeKnown := m.Status.DBSize.Get()
+	used, usedKnown := m.Status.DBInUse.Get()
+	return database{size, used}, sizeKnown && usedKnown
+}
+
+// gain is what a defragmentation frees at least.
+func (d database) gain() int64 { return max(d.size-d.used, 0) }
+
+// standstill estimates how many seconds a member will not respond during its
+// defragmentation, and returns what the estimate is based on.
+func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis string) {
+	bySize := math.Max(float64(db.used)/defragmentRate, 0.1)
+	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
+	// If the mean is far shorter, there was less data then.
+	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
+		return mean, "the mean of " + cluster.Count(int(earlier.Count), "earlier run")
+	}
+	return bySize, "by its size"
+}
+
+// selectMembers returns the members with those names, or all if there are no names, the leader last.
+func (f *Facts) selectMembers(names []string) ([]*cluster.Member, error) {
+	var named, list, leader []*cluster.Member
+	for _, name := range names {
+		m, err := f.findMember(name)
+		if err != nil {
+			return nil, err
+		}
+		named = append(named, m)
+	}
+
+	for i := range f.Members {
+		switch m := &f.Members[i]; {
+		case len(names) > 0 && !slices.Contains(named, m):
+		case m.ID == f.Leader.Leader:
+			leader = append(leader, m)
+		default:
+			list = append(list, m)
+		}
+	}
+	return append(list, leader...), nil
+}
+
+// bestTransferee returns the best member to take over from the leader: the healthy voter
+// that is least behind, or nil if there is none. One whose lag is unknown comes last.
+func (f *Facts) bestTransferee(leader cluster.ID) *cluster.Member {
+	var best *cluster.Member
+	for _, m := range f.healthyVoters(leader) {
+		if best == nil || m.Lag.Or(math.MaxUint64) < best.Lag.Or(math.MaxUint64) {
+			best = m
+		}
+	}
+	return best
+}
+
+// seconds formats a duration for people.
+func seconds(s float64) string {
+	switch d := time.Duration(s * float64(time.Second)); {
+	case d < time.Second:
+		return fmt.Sprintf("%.0f ms", s*1000)
+	case d < time.Minute:
+		return fmt.Sprintf("%.1f s", s)
+	default:
+		return d.Round(time.Second).String()
+	}
+}

@@ -1,0 +1,152 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// AllowDowngrade prepares the members for a restart with the previous minor version of etcd.
+type AllowDowngrade struct {
+	To string // that version, such as 3.5, or a release of it
+}
+
+// Name implements Operation.
+func (AllowDowngrade) Name() string { return "enable downgrade" }
+
+// Plan implements Operation.
+func (o AllowDowngrade) Plan(f Facts) Plan {
+	p := newPlan(o, &f)
+	to, ok := o.release()
+	if !ok {
+		p.refuse(fmt.Errorf("%q is not a version such as 3.5", o.To))
+	} else if len(p.Refusals) == 0 {
+		p.refuse(f.checkDowngrade(to))
+	}
+	if len(p.Refusals) > 0 {
+		return p
+	}
+
+	if f.downgrade() != to {
+		p.step(EnableDowngrade, nil, fmt.Sprintf("the cluster works like etcd %s, and its members convert their data, so that they can be restarted with it",
+			minor(to))).release = to
+		p.advise("Before you restart a member, take a backup with " + f.quoted("snapshot save FILE") +
+			", and remove the flags that the older version lacks: " + cluster.DowngradeGuide)
+	} else if err := f.checkStorageVersion(to); err != nil {
+		p.refuse(fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err))
+		return p
+	}
+
+	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. With the last one, the downgrade ends by itself.",
+		minor(to)))
+	p.advise("Until then, no newer member can join. To take it back: " + f.quoted("downgrade cancel") + ".")
+	return p
+}
+
+// release returns the minor version to downgrade to, and false if To is not a version.
+func (o AllowDowngrade) release() (cluster.Release, bool) {
+	to, ok := cluster.ParseRelease(o.To)
+	if !ok {
+		to, ok = cluster.ParseRelease(o.To + ".0")
+	}
+	return to.Minor(), ok
+}
+
+// minor returns the minor version of a release, such as "3.5".
+func minor(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
+
+// downgrade returns the minor version to which a downgrade is enabled, 0.0.0 if none is.
+// Members before 3.6 do not report it.
+func (f *Facts) downgrade() (to cluster.Release) {
+	for i := range f.Members {
+		if st := f.Members[i].Status; st != nil && cluster.IsTrue(st.DowngradeEnabled) {
+			to, _ = cluster.ParseRelease(st.DowngradeTarget)
+		}
+	}
+	return to.Minor()
+}
+
+// checkDowngrade returns an error if the cluster must not be downgraded to that minor version.
+// etcd itself checks only the version, and whether another downgrade is enabled.
+func (f *Facts) checkDowngrade(to cluster.Release) error {
+	if open := f.downgrade(); open == to {
+		return nil
+	} else if open != (cluster.Release{}) {
+		return fmt.Errorf("a downgrade to etcd %s is enabled: complete it, or cancel it with %s",
+			minor(open), f.quoted("downgrade cancel"))
+	}
+
+	if list := f.learners(); len(list) > 0 {
+		return errors.New("there is a learner: " + strings.Join(list, "; "))
+	}
+	if list := f.Troubles(); len(list) > 0 {
+		return errors.New("not every member is healthy: " + strings.Join(list, "; "))
+	}
+
+	var all []cluster.Release
+	for i := range f.Members {
+		all = append(all, releaseOf(&f.Members[i]))
+	}
+	oldest, newest := slices.MinFunc(all, cluster.Release.Compare), slices.MaxFunc(all, cluster.Release.Compare)
+	switch previous := (cluster.Release{newest[0], newest[1] - 1}); {
+	case oldest.Minor() != newest.Minor():
+		return fmt.Errorf("the members run etcd %s to %s: complete the upgrade, or restart the newer ones with %s, which needs no downgrade",
+			oldest, newest, minor(oldest))
+	case newest.Compare(cluster.Release{3, 6}) < 0:
+		return fmt.Errorf("the members run etcd %s: before 3.6, a member that restarts while a downgrade is enabled does not start again. There is another way (%s)",
+			newest, cluster.DowngradeGuide)
+	case to != previous:
+		return fmt.Errorf("the members run etcd %s, which can only be downgraded to %s", newest, minor(previous))
+	}
+
+	if err := f.checkStorageVersion(newest.Minor()); err != nil {
+		return fmt.Errorf("the upgrade is not complete: %w; try again in a few seconds", err)
+	}
+	return nil
+}
+
+// releaseOf returns the release that a member runs, 0.0.0 if it is unknown.
+func releaseOf(m *cluster.Member) (r cluster.Release) {
+	if m.Status != nil {
+		r, _ = cluster.ParseRelease(m.Status.Version)
+	}
+	return r
+}
+
+// checkStorageVersion returns an error unless the data of all members has the format of that minor
+// version. They convert it some seconds after a change, and only while all of them answer.
+// Until then, an older etcd does not start with it.
+func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
+	for _, m := range f.Members {
+		if m.Status == nil {
+			return fmt.Errorf("%s does not answer", m.Label)
+		}
+		has, ok := cluster.ParseRelease(m.Status.StorageVersion)
+		if !ok {
+			has = releaseOf(&m) // 3.5 does not report the format
+		}
+		if has.Minor() != to {
+			err = fmt.Errorf("the data of %s still has the format of etcd %s", m.Label, minor(has))
+		}
+	}
+	return err
+}
+
+func (c *Cluster) enableDowngrade(ctx context.Context, to cluster.Release) error {
+	err := c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Maintenance.Downgrade(ctx, &pb.DowngradeRequest{Action: pb.DowngradeRequest_ENABLE, Version: minor(to)})
+		return err
+	})
+	if errors.Is(err, rpctypes.ErrDowngradeInProcess) { // enabled by an earlier attempt whose response was lost
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,291 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// Only one operation may change a cluster at a time, no matter who starts it or
+// where. The lock is stored in the cluster itself, without a lease. If the
+// process crashes, the lock stays, with a name and a time, until an operator has
+// checked the cluster and removes it.
+//
+// The lock is a note, see notes.go. An operation first creates its lock, and then
+// checks whether there is another one. If two start at the same time, at most one
+// of them continues.
+const (
+	lockKey  = "/etcd-monitor/operation"
+	lockRole = "etcd-monitor-operation "
+)
+
+// lockTimeout is the timeout for taking or releasing the lock. It allows for
+// elections.
+const lockTimeout = 20 * time.Second
+
+// Holder identifies the operation that holds the lock of a cluster.
+type Holder struct {
+	ID        string    `json:"id"`
+	Operation string    `json:"operation"`
+	By        string    `json:"by"`
+	Host      string    `json:"host"`
+	Since     time.Time `json:"since"`
+}
+
+// storedHolder is the text of a lock.
+type storedHolder struct {
+	Holder
+
+	PID int `json:"pid,omitempty"` // 0 in the locks of earlier versions
+}
+
+// String describes the holder for people.
+func (h Holder) String() string {
+	if h.ID == "" {
+		return "an unknown operation"
+	}
+	return fmt.Sprintf("%s (%s on %s, since %s)", h.Operation, h.By, h.Host, h.Since.Format(time.RFC3339))
+}
+
+// Locked is the error if another operation is running.
+type Locked struct {
+	Holder Holder
+
+	unlock string // the command that releases it
+}
+
+// Error implements error.
+func (l Locked) Error() string {
+	return "another operation holds the lock of this cluster: " +
+		l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quoted("unlock"))
+}
+
+var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the role root: give one with --user, or under operations in the configuration")
+
+// errLockLost is returned if our lock was released by someone else.
+var errLockLost = errors.New("the lock of this operation was released by someone else")
+
+// releaseError is returned if our lock could not be released.
+type releaseError struct{ error }
+
+func (e releaseError) Unwrap() error { return e.error }
+
+// lock is a lock that we hold.
+type lock struct {
+	c    *Cluster
+	text string // the Holder, as JSON
+}
+
+// lock takes the lock of the cluster.
+func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) {
+	host, _ := os.Hostname()
+	holder := Holder{ID: rand.Text(), Operation: operation, By: c.opts.By, Host: host, Since: time.Now().UTC().Truncate(time.Second)}
+	text, err := json.Marshal(storedHolder{Holder: holder, PID: os.Getpid()})
+	if err != nil {
+		return nil, err
+	}
+	l := &lock{c: c, text: string(text)}
+
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+
+	// This also shows whether etcd serves us at all. If it fails, there is no lock to release.
+	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweep(ctx, conn, lockKey) })
+	if err != nil {
+		return nil, c.explainReadError(err)
+	}
+	if operation == undeleteName {
+		if err := c.unlockKilledUndelete(ctx, host); err != nil {
+			return nil, err
+		}
+	}
+
+	_, err = c.storeNote(ctx, l.put, lockRole+l.text)
+	if errors.Is(err, rpctypes.ErrPermissionDenied) { // so there is no lock to release
+		return nil, errNeedsRoot
+	}
+	if err == nil {
+		err = l.checkHeld(ctx)
+	}
+	if err == nil {
+		return l, nil
+	}
+
+	if _, taken := errors.AsType[Locked](err); !taken {
+		err = fmt.Errorf("take the lock of the cluster: %w", err)
+	}
+	// The lock may exist even though there was no response.
+	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
+}
+
+// unlockKilledUndelete releases the lock of an undelete whose process on this host has ended. Unlike
+// other operations, it leaves nothing that an operator must check. If the process does run, in a container
+// with the same host name, it stops at its next check, and neither can overwrite a key.
+func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
+	texts, err := c.holders(ctx)
+	if err != nil {
+		return c.explainReadError(err)
+	}
+
+	for _, text := range texts {
+		var h storedHolder
+		if json.Unmarshal([]byte(text), &h) != nil || h.Operation != undeleteName || h.Host != host || h.PID <= 0 || processRuns(h.PID) {
+			continue
+		}
+		if err := c.unlock(ctx, text); err != nil {
+			return fmt.Errorf("release the lock of an undelete that was killed: %w", err)
+		}
+	}
+	return nil
+}
+
+// processRuns returns false only if there is certainly no process with that ID.
+func processRuns(pid int) bool {
+	p, err := os.FindProcess(pid)
+	if err != nil {
+		return true
+	}
+	defer func() { _ = p.Release() }()
+	return !errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
+}
+
+// put writes the key if it does not exist.
+func (l *lock) put(ctx context.Context, c *etcd.Conn) error {
+	_, err := c.Txn(ctx).
+		If(clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)).
+		Then(clientv3.OpPut(lockKey, l.text)).
+		Commit() // checkHeld finds out who owns the key
+	return err
+}
+
+// checkHeld implements heldLock. It returns an error unless our lock exists and is the only one.
+func (l *lock) checkHeld(ctx context.Context) error {
+	all, err := l.c.holders(ctx)
+	if err != nil {
+		return err
+	}
+	for _, text := range all {
+		if text != l.text {
+			return Locked{holderOf(text), l.c.quoted("unlock")}
+		}
+	}
+	if len(all) == 0 {
+		return errLockLost
+	}
+	return nil
+}
+
+// release implements heldLock. It never removes another operation's lock.
+func (l *lock) release(ctx context.Context) error {
+	if err := l.c.unlock(ctx, l.text); err != nil {
+		return releaseError{fmt.Errorf("release the lock of the cluster: %w; it may remain: when the cluster has a quorum, check and release it with %s",
+			err, l.c.quoted("unlock"))}
+	}
+	return nil
+}
+
+// leftovers implements heldLock.
+func (l *lock) leftovers(ctx context.Context) ([]string, error) {
+	all, err := l.c.holders(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	left := l.c.staleNames(ctx)
+	if slices.Contains(all, l.text) {
+		left = append(left, "the lock of this operation remains: release it with "+l.c.quoted("unlock"))
+	}
+	return left, nil
+}
+
+// holders returns the text of all locks in the cluster. There may briefly be more
+// than one, until the operation that came second has removed its own.
+func (c *Cluster) holders(ctx context.Context) ([]string, error) {
+	return c.readNotes(ctx, lockKey, lockRole)
+}
+
+// unlock removes the lock with that text, whether it is a key or a role.
+func (c *Cluster) unlock(ctx context.Context, text string) error {
+	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		if err := c.dropKey(ctx, conn, lockKey, text); err != nil {
+			return err
+		}
+		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text }); err != nil {
+			return err
+		}
+		return sweep(ctx, conn, lockKey)
+	})
+}
+
+// explainReadError explains why the lock could not be read.
+func (c *Cluster) explainReadError(err error) error {
+	if errors.Is(err, rpctypes.ErrPermissionDenied) {
+		return errNeedsRoot
+	}
+
+	c.mu.Lock()
+	f := c.last
+	c.mu.Unlock()
+	if why := f.checkOperable(); why != nil {
+		return fmt.Errorf("read the lock of the cluster: %w; %w", err, why)
+	}
+	return fmt.Errorf("read the lock of the cluster: %w", err)
+}
+
+// quoted returns a command of ctl for this cluster, as it is printed within a sentence.
+func (c *Cluster) quoted(command string) string { return (&Facts{Ctl: c.opts.Ctl}).quoted(command) }
+
+// Holders returns who holds the lock of the cluster. The result is empty if it is
+// free.
+func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
+	texts, err := c.holders(ctx)
+	if err != nil {
+		return nil, c.explainReadError(err)
+	}
+	var list []Holder
+	for _, text := range texts {
+		list = append(list, holderOf(text))
+	}
+	return list, nil
+}
+
+// Unlock releases the locks of these holders, as returned by Holders. Another
+// operation that has started since keeps its lock.
+func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+	texts, err := c.holders(ctx)
+	if err != nil {
+		return err
+	}
+	for _, text := range texts {
+		if !slices.Contains(dead, holderOf(text)) {
+			continue
+		}
+		if err := c.unlock(ctx, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holderOf parses the text of a lock. It is untrusted input.
+func holderOf(text string) Holder {
+	var h Holder
+	if json.Unmarshal([]byte(text), &h) != nil {
+		return Holder{}
+	}
+	return h
+}

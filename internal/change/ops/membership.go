@@ -1,0 +1,216 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// namePrefix is where the names of added members are stored until they are promoted or
+// removed, by ID. etcd itself learns the name of a member when that member first starts.
+// If another tool promotes or removes the member, the key remains.
+const namePrefix = "/etcd-monitor/members/"
+
+// explainUnhealthy explains why etcd still rejected a change after lockTimeout. It counts only
+// connections that have lasted for 5 seconds, as seen by the member that is asked.
+func explainUnhealthy(err error) error {
+	if errors.Is(err, rpctypes.ErrUnhealthy) {
+		return fmt.Errorf("%w: too few voting members have been connected to each other for 5 seconds; repeat the command when they have", err)
+	}
+	return err
+}
+
+func (c *Cluster) removeMember(ctx context.Context, id cluster.ID) error {
+	err := c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Cluster.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: uint64(id)})
+		return err
+	})
+	if err == nil || errors.Is(err, rpctypes.ErrMemberNotFound) { // removed by an earlier attempt whose response was lost
+		c.forgetName(ctx, id)
+		return nil
+	}
+	return explainUnhealthy(err)
+}
+
+// addLearner implements clusterClient. With a warningError, the member was added.
+func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string) (cluster.ID, error) {
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+
+	var id cluster.ID
+	add := func(ctx context.Context, conn *etcd.Conn) error {
+		resp, err := conn.Cluster.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: peerURLs, IsLearner: true})
+		id = cluster.ID(resp.GetMember().GetID())
+		return err
+	}
+
+	// etcd derives the ID from the peer URLs and the second. If a member got it and was removed
+	// within that second, etcd rejects the ID with this error.
+	err := c.retry(ctx, add)
+	if errors.Is(err, rpctypes.ErrMemberNotFound) {
+		if background.Sleep(ctx, time.Second) {
+			err = c.retry(ctx, add)
+		}
+	}
+
+	if errors.Is(err, rpctypes.ErrPeerURLExist) { // perhaps added by an earlier attempt whose response was lost
+		f, observeErr := c.observe(ctx)
+		for _, l := range f.List {
+			if observeErr == nil && !l.Started() && f.hasPeerURLs(l.ID, peerURLs) {
+				id, err = l.ID, nil
+			}
+		}
+	}
+	if err != nil {
+		return 0, explainUnhealthy(err)
+	}
+
+	if err := c.storeName(ctx, id, name); err != nil {
+		return id, warningError{fmt.Errorf("the name could not be stored (%w), so call the member %s until it has started", err, id)}
+	}
+	return id, nil
+}
+
+// promote waits until the leader accepts that the learner has caught up.
+func (c *Cluster) promote(ctx context.Context, id cluster.ID) error {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeouts.Settle)
+	defer cancel()
+	for {
+		err := c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error {
+			_, err := conn.Cluster.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: uint64(id)})
+			return err
+		})
+
+		switch {
+		case err == nil, errors.Is(err, rpctypes.ErrMemberNotLearner): // promoted by an earlier attempt whose response was lost
+			c.forgetName(ctx, id)
+			return nil
+		case !errors.Is(err, rpctypes.ErrMemberLearnerNotReady):
+			return err
+		}
+
+		if !background.Sleep(ctx, pollInterval) {
+			return err
+		}
+	}
+}
+
+func (c *Cluster) updateMember(ctx context.Context, id cluster.ID, peerURLs []string) error {
+	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		_, err := conn.Cluster.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: uint64(id), PeerURLs: peerURLs})
+		return err
+	})
+}
+
+// nameRole returns how the role begins that has the name of a member, if no key can be written.
+func nameRole(id cluster.ID) string { return "etcd-monitor-member " + id.String() + " " }
+
+// storeName stores the name with which a member was added.
+func (c *Cluster) storeName(ctx context.Context, id cluster.ID, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, err := c.storeNote(ctx, putKey(namePrefix+id.String(), name), nameRole(id)+name)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.names[id] = name
+	return err
+}
+
+// forgetName deletes the name with which a member was added. If that fails, staleNames tries again.
+func (c *Cluster) forgetName(ctx context.Context, id cluster.ID) {
+	err := c.dropName(ctx, id)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.names[id] = ""
+	if err != nil {
+		c.stale = append(c.stale, id)
+	}
+}
+
+func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
+	return c.retryFor(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		if err := dropRoles(ctx, conn, func(role string) bool { return strings.HasPrefix(role, nameRole(id)) }); err != nil {
+			return err
+		}
+		_, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(namePrefix + id.String())})
+		return err
+	})
+}
+
+// staleNames deletes the names that forgetName could not, and describes those that may remain.
+// Under the alarm CORRUPT no key can be deleted, which must not make its cure fail.
+func (c *Cluster) staleNames(ctx context.Context) (left []string) {
+	c.mu.Lock()
+	stale := c.stale
+	c.mu.Unlock()
+
+	var remain []cluster.ID
+	for _, id := range stale {
+		if err := c.dropName(ctx, id); err != nil && !errors.Is(err, rpctypes.ErrCorrupt) {
+			remain = append(remain, id)
+			left = append(left, fmt.Sprintf("the name of member %s could not be deleted (%v): delete it with %s, or if it is a role, look for it with %s",
+				id, err, c.quoted("del "+namePrefix+id.String()), c.quoted("role list")))
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stale = remain
+	return left
+}
+
+// addedNames returns the names with which the members were added that have never started. A
+// name that cannot be read is missing.
+func (c *Cluster) addedNames(ctx context.Context, f *Facts) map[cluster.ID]string {
+	names := map[cluster.ID]string{}
+	for _, l := range f.List {
+		if l.Started() || !cluster.IsTrue(f.HasQuorum) {
+			continue
+		}
+		c.mu.Lock()
+		name, known := c.names[l.ID]
+		c.mu.Unlock()
+		if !known {
+			name = c.readName(ctx, l.ID)
+		}
+		names[l.ID] = name
+	}
+	return names
+}
+
+func (c *Cluster) readName(ctx context.Context, id cluster.ID) (name string) {
+	err := c.retryFor(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		resp, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(namePrefix + id.String())})
+		for _, kv := range resp.GetKvs() {
+			name = string(kv.GetValue())
+		}
+		if err != nil || name != "" {
+			return err
+		}
+
+		roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
+		for _, role := range roles.GetRoles() {
+			if given, ours := strings.CutPrefix(role, nameRole(id)); ours {
+				name = given
+			}
+		}
+		return err
+	})
+	if err == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.names[id] = name
+	}
+	return name
+}

@@ -1,0 +1,253 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+)
+
+// RepairNoSpace repairs a cluster that rejects writes because a member has
+// reached its quota. It compacts the history, defragments the members, and
+// disarms the alarm if there is enough space then. It does not pause between members, because
+// clients cannot write until it is complete.
+type RepairNoSpace struct {
+	Keep   int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
+	Outage bool  // see Defragment
+	Behind bool  // see CompactHistory
+}
+
+// Name implements Operation.
+func (RepairNoSpace) Name() string { return "repair nospace" }
+
+// Plan implements Operation.
+func (r RepairNoSpace) Plan(f Facts) Plan {
+	p := r.plan(&f)
+	if len(p.Refusals) == 0 {
+		return p
+	}
+	if f.QuorumUnknown == cluster.UnknownLearnerOnly {
+		p.advise("Only learners answer, which reject this repair. Add the client URL of a voting member to the endpoints.")
+	}
+
+	// The fewest flags that help come first.
+	alternatives := []RepairNoSpace{
+		{Keep: r.Keep, Outage: true, Behind: r.Behind},
+		{Keep: r.Keep, Outage: r.Outage, Behind: true},
+		{Keep: r.Keep, Outage: true, Behind: true},
+	}
+	for _, more := range alternatives {
+		if len(more.plan(&f).Refusals) == 0 {
+			p.advise("To go on all the same, run " + more.command(&f) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
+			break
+		}
+	}
+	return p
+}
+
+func (r RepairNoSpace) plan(f *Facts) Plan {
+	p := newPlan(r, f)
+	p.Prefixes = f.Prefixes
+	if len(p.Refusals) > 0 {
+		return p
+	}
+	if !f.NoSpace() {
+		p.advise("The alarm NOSPACE is not raised: there is nothing to repair.")
+		return p
+	}
+
+	survey := f.survey()
+	if survey.Ample() {
+		p.advise("No member that runs uses more than half of its quota, so the history is kept.")
+		if len(survey.Down) == 0 {
+			p.advise("The alarm has outlived its cause.")
+		}
+	} else {
+		r.free(&p, f)
+		p.Advice = append(p.Advice, f.forecast()...)
+	}
+	if err := checkQuotasKnown(survey); err != nil {
+		p.advise("The alarm will stay, because " + err.Error() + ".")
+	}
+	for _, m := range survey.Down {
+		p.advise(space.Returning(m) + " Then repeat this command.")
+	}
+
+	p.step(Disarm, nil, "disarm the alarm NOSPACE, if every database is well below its quota by then").repair = r
+	return p
+}
+
+// free adds the steps that free space.
+func (r RepairNoSpace) free(p *Plan, f *Facts) {
+	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(p, f)
+	if len(p.Steps) > 0 {
+		p.refuse(f.checkWatchers(r.Behind))
+	}
+	Defragment{Outage: r.Outage}.addAll(p, f)
+}
+
+// command returns the command line of this repair, in backticks and with more flags.
+func (r RepairNoSpace) command(f *Facts, more ...string) string {
+	words := "repair nospace"
+	if r.Keep > 0 {
+		words += fmt.Sprintf(" --keep-revisions=%d", r.Keep)
+	}
+	if r.Outage {
+		words += " --allow-outage"
+	}
+	if r.Behind {
+		words += " --ignore-watchers"
+	}
+	return f.quoted(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
+}
+
+func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
+
+// forecast returns what the repair will probably not end, as far as that is known beforehand.
+func (f *Facts) forecast() (advice []string) {
+	survey := f.survey()
+	if len(survey.Databases) == 0 {
+		return nil
+	}
+
+	var keys float64 // The prefixes may be incomplete, so a low sum proves nothing.
+	for _, p := range f.Prefixes {
+		contains := func(other Prefix) bool { return other.Prefix != p.Prefix && strings.HasPrefix(p.Prefix, other.Prefix) }
+		if !slices.ContainsFunc(f.Prefixes, contains) {
+			keys += float64(p.Bytes)
+		}
+	}
+	largest := survey.Largest()
+	if largest.Quota > 0 && keys > largest.Quota/2 {
+		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s. No compaction or defragmentation frees that.",
+			cluster.Bytes(keys), cluster.Bytes(largest.Quota)))
+	}
+
+	for _, d := range survey.Databases {
+		switch {
+		case d.Learner && d.Full():
+			advice = append(advice, d.Usage()+". The alarm stays until you have shrunk or removed it; this command says how when it has done the rest.")
+		case d.Learner && !d.Ample():
+			advice = append(advice, "For afterwards: "+space.ShrinkLearner(d).String())
+		}
+		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
+			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same --quota-backend-bytes: the smallest limits the whole cluster.",
+				d.Label, largest.Label))
+		}
+	}
+	return advice
+}
+
+// finalError is why a step is not allowed, if waiting does not change that.
+type finalError struct{ error }
+
+func (e finalError) Unwrap() error { return e.error }
+
+// checkSpace returns an error if the alarm NOSPACE would soon be raised again after the repair r, or if
+// that is not known. The error says how to go on. A member that is down does not keep the cluster
+// from accepting writes: the plan says what happens when it is back.
+func (f *Facts) checkSpace(r RepairNoSpace) error {
+	survey := f.survey()
+	var advice []string
+	for _, d := range survey.Databases {
+		if !d.Full() {
+			continue
+		}
+		advice = append(advice, f.adviceToFree(survey, d, r))
+		if cause := survey.Cause(d); cause == space.Data || cause == space.FreePages && !d.Learner && f.divergence() != "" {
+			break // The advice is the same for all members.
+		}
+	}
+	if len(advice) > 0 {
+		if space.QuotaFlag(f.Quotas) != "" {
+			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
+		}
+		r.Keep = 0 // Deleted keys are history, too.
+		return finalError{fmt.Errorf("the alarm stays. %s Then run %s", strings.Join(advice, " "), r.command(f))}
+	}
+
+	if len(survey.Unknown) > 0 {
+		m := survey.Unknown[0]
+		return fmt.Errorf("the size of the database of %s is not known, because %s. If that member runs with enough space, or not at all, run %s",
+			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quoted("alarm disarm"))
+	}
+	if err := checkQuotasKnown(survey); err != nil {
+		return finalError{fmt.Errorf("%w. Run %s", err, r.command(f, "--db-quota-bytes=SIZE"))}
+	}
+	return nil
+}
+
+// checkQuotasKnown returns an error that names the missing flag if the quota of a member is unknown.
+func checkQuotasKnown(survey space.Survey) error {
+	for _, d := range survey.Databases {
+		if d.Quota == 0 {
+			return fmt.Errorf("the quota of %s is not known: it is not in its status, and was not found in its metrics. "+
+				"Give its quota-backend-bytes (by default 2GiB) with --db-quota-bytes, "+
+				"or as db_quota_bytes in the configuration of the cluster", d.Label)
+		}
+	}
+	return nil
+}
+
+// checkSpaceFreed returns an error unless the files have shrunk so much since the earlier facts that an
+// alarm NOSPACE which was raised in between can be disarmed. The alarm shows that a file was at its
+// quota. So the earlier size stands in for a quota that is unknown, and for that of a member which
+// has raised the alarm, whatever the configuration says.
+func (f *Facts) checkSpaceFreed(earlier *Facts) error {
+	survey := f.survey()
+	if len(survey.Unknown) > 0 {
+		return fmt.Errorf("the size of the database of %s is not known", survey.Unknown[0].Label)
+	}
+
+	for _, d := range survey.Databases {
+		var was int64 // If it is unknown, no file is smaller.
+		if m := earlier.Member(d.ID); m != nil {
+			was = m.DBSize().Or(0)
+		}
+		mustShrink := d.Quota == 0 || d.Alarms[cluster.NoSpace]
+		if d.Full() || mustShrink && d.Size > space.Full*float64(was) {
+			return errors.New(d.Usage())
+		}
+	}
+	return nil
+}
+
+// adviceToFree says what frees a database that is still full after the repair r.
+func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSpace) string {
+	cause := survey.Cause(d)
+	switch {
+	case cause == space.SmallQuota:
+		return survey.RaiseQuota(d).String()
+	case cause == space.FreePages && d.Learner:
+		return space.ShrinkLearner(d).String() + " Or remove it instead: " + f.quoted("member remove", config.ShellQuote(reference(d.Member))) + "."
+	case cause == space.FreePages && f.divergence() != "":
+		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
+	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
+		return d.Usage() + ", and it stores more than another member: it was defragmented before it had finished the compaction, or their data differ. " +
+			"Compare them with " + f.quoted("repair corrupt") + "."
+	case cause == space.FreePages:
+		return d.Usage() + ", although its data need less: it was skipped, or defragmented before it had finished the compaction. Wait until it is healthy and has caught up."
+	case r.Keep > 0:
+		return fmt.Sprintf("%s, with the last %d revisions, which may be what fills it. Give those up, too.", d.Usage(), r.Keep)
+	}
+	return d.Usage() + " without history and free pages, so the current keys fill it. " +
+		"Restart the members one at a time with a larger --quota-backend-bytes. " + space.QuotaInFile +
+		" Or delete keys that are no longer needed, which etcd still accepts: " +
+		f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
+}
+
+// disarmAll disarms every NOSPACE alarm, including those of removed members.
+func disarmAll(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
+	for _, a := range f.alarms(cluster.NoSpace) {
+		if err := c.disarm(ctx, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Check tests an existing backup by restoring it, and returns its updated record. It
+// may be compressed or in an archive, and is then unpacked below work.
+// If the test fails, the record says that the backup is not proven, and otherwise
+// still describes the backup as it was taken. If there is no space for the test, an
+// earlier one still counts. If there was no record, the time of the backup is that of
+// the file.
+func Check(ctx context.Context, file, work string, minFree int64) (backup.Record, error) {
+	r, err := backup.Describe(ctx, file)
+	if err != nil {
+		return r, err
+	}
+	proven := r.ProvenAt
+	r.ProvenAt = time.Time{}
+
+	c, err := Read(file)
+	if err != nil {
+		return r, err
+	}
+
+	for r.Replaces != nil && r.SHA256 != c.SHA256 { // processes died before they replaced the file
+		r = *r.Replaces
+		proven, r.ProvenAt = r.ProvenAt, time.Time{}
+	}
+	r.Replaces = nil
+	if r.SHA256 != "" && r.SHA256 != c.SHA256 {
+		at, name := backup.Of(file)
+		return r, fmt.Errorf("%s has a database, but not the one that its record describes: if it is the right one, remove %s",
+			file, backup.RecordPath(ctx, at, name))
+	}
+
+	r.SHA256, r.Size, r.Tail, r.Copied = c.SHA256, c.Size, c.tail, c.Copied
+	database, done, err := c.unpack(file, work, minFree)
+	if err == nil {
+		defer done()
+		err = testRestore(&r, database, work, minFree)
+	}
+	if errors.Is(err, syscall.ENOSPC) {
+		r.ProvenAt = proven // there was no new test, and the backup is the same
+	}
+	return r, err
+}

@@ -1,0 +1,163 @@
+package snapshot
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Contents describes the backup in a file.
+type Contents struct {
+	Size    int64          // of the file, in bytes
+	SHA256  string         // of the file, as sha256sum prints it
+	Packing []backup.Layer // empty if it is neither compressed nor an archive
+	// Copied is true if it is no snapshot, but a database file copied from a data directory. It
+	// has no hash, so damage may stay unnoticed.
+	Copied bool
+
+	tail     string // see [backup.Record]
+	unpacked int64  // size of the database with its hash
+}
+
+// DescribedBy reports whether a record can be about this content. Another tool may have replaced the file.
+func (c Contents) DescribedBy(r backup.Record) bool { return r.SHA256 == "" || r.SHA256 == c.SHA256 }
+
+// Read reads a whole backup, packed or not, and checks its hash. It needs no space on
+// the disk.
+func Read(file string) (Contents, error) {
+	c, err := read(file, io.Discard)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", file, textfile.Reason(err))
+	}
+	return c, err
+}
+
+// Open is [Read], and also returns a file with the database alone: the same one, or a copy below
+// work if it is packed. The caller must call done. minFree is as in [Options].
+func Open(file, work string, minFree int64) (c Contents, database string, done func(), err error) {
+	if c, err = Read(file); err == nil {
+		database, done, err = c.unpack(file, work, minFree)
+	}
+	return c, database, done, err
+}
+
+// read is [Read], and also writes the database to w.
+func read(file string, w io.Writer) (Contents, error) {
+	info, err := os.Stat(file) // before Open, which waits until a pipe has a writer
+	switch {
+	case err != nil:
+		return Contents{}, err
+	case info.IsDir():
+		return Contents{}, errors.New("it is a directory: name the file of a backup")
+	case !info.Mode().IsRegular():
+		return Contents{}, errors.New("it is not a regular file")
+	}
+
+	f, err := os.Open(file)
+	if err != nil {
+		return Contents{}, err
+	}
+	defer func() { _ = f.Close() }()
+
+	database, err := backup.FindDatabase(f, info.Size())
+	if err != nil {
+		return Contents{}, err
+	}
+	defer database.Close()
+
+	c := Contents{Size: info.Size(), Packing: database.Packing}
+	d := newDigest()
+	if _, err := io.Copy(io.MultiWriter(d, w), database); err != nil {
+		return c, fmt.Errorf("it is damaged or incomplete: %w", err)
+	}
+	c.SHA256, err = d.check()
+	switch {
+	case d.size < database.Size:
+		return c, fmt.Errorf("it was truncated: %d bytes of the database are left of %d", d.size, database.Size)
+	case errors.Is(err, ErrNoHash) && d.size%sector != 0: // a member's file has whole pages
+		whole := database.Size + backup.HashSize
+		if d.size < whole {
+			return c, fmt.Errorf("it was truncated: the last %d bytes of its hash are missing", whole-d.size)
+		}
+		return c, fmt.Errorf("it has %d bytes too many, such as text that a program printed into it. If they are at its end, head -c %d gives the snapshot", d.size-whole, whole)
+	case errors.Is(err, ErrNoHash):
+		c.Copied, err = true, nil
+	case err != nil:
+		return c, err
+	}
+
+	if err := database.CheckOnly(); err != nil {
+		return c, err
+	}
+
+	if len(c.Packing) > 0 {
+		h := sha256.New()
+		_, err = io.Copy(h, io.NewSectionReader(f, 0, c.Size))
+		c.SHA256 = hex.EncodeToString(h.Sum(nil))
+	}
+
+	c.unpacked = d.size
+	if err == nil {
+		c.tail, err = backup.Tail(f, c.Size)
+	}
+	return c, err
+}
+
+// unpack writes the database in a file to a new file below work, unless it is not packed. The
+// caller must call done.
+func (c Contents) unpack(file, work string, minFree int64) (unpacked string, done func(), err error) {
+	if len(c.Packing) == 0 {
+		return file, func() {}, nil
+	}
+
+	if err := checkFreeSpace(work, c.unpacked, minFree); err != nil {
+		return "", nil, err
+	}
+	directory, done, err := backup.TempDir(work, "unpacked")
+	if err != nil {
+		return "", nil, fmt.Errorf("no directory to unpack it in: %w", err)
+	}
+
+	unpacked = filepath.Join(directory, "db")
+	f, err := os.OpenFile(unpacked, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		_, err = read(file, &spaceCheckingWriter{Writer: f, dir: directory, minFree: minFree})
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		done()
+		return "", nil, fmt.Errorf("unpack %s: %w", file, err)
+	}
+	return unpacked, done, nil
+}
+
+// Members returns the voting members that the database in a file lists. A packed one is
+// unpacked below work for that.
+func (c Contents) Members(file, work string) ([]backup.Member, error) {
+	database, done, err := c.unpack(file, work, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	list, err := datadir.Members(database)
+	return Voters(list), err
+}
+
+// Kubernetes reports whether Kubernetes has written to the database in a file. A packed one is
+// unpacked below work for that.
+func (c Contents) Kubernetes(file, work string) (bool, error) {
+	database, done, err := c.unpack(file, work, 0)
+	if err != nil {
+		return false, err
+	}
+	defer done()
+	return datadir.StoresKubernetes(database)
+}

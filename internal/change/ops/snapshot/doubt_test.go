@@ -1,0 +1,71 @@
+package snapshot
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// TestDataInDoubt damages a member of a real cluster. A backup avoids it if it can, and says
+// what is known against the member that it comes from.
+func TestDataInDoubt(t *testing.T) {
+	t.Parallel()
+	ctx, c, dir := t.Context(), etcdtest.New(t, etcdtest.Options{}), t.TempDir()
+	all := c.Endpoints()
+	var notices []string
+	notice := func(text string) { notices = append(notices, text) }
+	save := func(doubt string, endpoints ...string) backup.Record {
+		t.Helper()
+		notices = nil
+		o := Options{Cluster: config.Cluster{Name: "east", DialTimeout: 10 * time.Second, Endpoints: endpoints}, Notice: notice}
+		file := filepath.Join(dir, Name("east", time.Now()))
+		_, err := Save(ctx, o, file)
+		etcdtest.OK(t, err)
+
+		r, err := backup.Describe(ctx, file)
+		etcdtest.OK(t, err)
+		if !strings.Contains(r.Doubt, doubt) || (r.Doubt == "") != (doubt == "") || !strings.Contains(strings.Join(notices, "\n"), r.Doubt) {
+			t.Errorf("the doubt is %q, want %q; notices: %q", r.Doubt, doubt, notices)
+		}
+		return r
+	}
+	for range 5 {
+		_, err := c.Client(t).Put(ctx, "/price", "RIGHT")
+		etcdtest.OK(t, err)
+	}
+	save("", all...)
+	etcdtest.OK(t, c.Member(0).ChangeValues(ctx, "RIGHT", "WRONG"))
+
+	var latest backup.Record
+	for _, named := range []uint64{0, c.Member(1).ID(), 0xdead} {
+		etcdtest.OK(t, c.RaiseAlarm(ctx, pb.AlarmType_CORRUPT, named))
+		if latest = save("a majority of the members has the same data", all...); latest.Endpoint == all[0] {
+			t.Errorf("with an alarm for %x, the backup is from the damaged member", named)
+		}
+		save("no majority of the members was found", all[0], all[0])
+		etcdtest.OK(t, c.DisarmNoSpace(ctx))
+		for _, m := range c.Members() {
+			etcdtest.OK(t, m.Read(ctx))
+		}
+	}
+
+	at, _ := backup.Of(filepath.Join(dir, "any"))
+	if removed, err := Keep(ctx, at, latest, 1, notice); len(removed) > 0 || err != nil {
+		t.Errorf("a backup in doubt has replaced %q: %v", removed, err)
+	}
+
+	etcdtest.OK(t, c.Member(0).DropRevisions(ctx, 2))
+	if latest = save("", all[0], all[1]); latest.Endpoint != all[1] {
+		t.Errorf("the backup is from %s, which lacks writes", latest.Endpoint)
+	}
+	if removed, err := Keep(ctx, at, latest, 2, notice); len(removed) > 0 || err != nil {
+		t.Errorf("backups in doubt were counted, or %q removed: %v", removed, err)
+	}
+}

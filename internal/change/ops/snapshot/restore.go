@@ -1,0 +1,192 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// revisionBump is the value that etcd's documentation recommends for clients that
+// remember revisions. It is more than a cluster writes between a backup and its
+// restore.
+const revisionBump = 1_000_000_000
+
+// Restore describes how to create a cluster from a backup.
+type Restore struct {
+	File    string // path on the members' machines
+	Members []backup.Member
+	// Token distinguishes the new cluster from all others, so that members of the
+	// old one that are still running cannot join it by mistake.
+	Token   string
+	DataDir string // etcd's data directory, without a slash at its end
+	// Bump makes revisions continue well above those of the backup, and marks the
+	// old ones as compacted. Clients that watch, such as those of Kubernetes,
+	// then notice that the data went back in time.
+	Bump bool
+	// Copied is true if the file is a copied database without a hash.
+	Copied bool
+	// Unpack is the command that creates File; see [Contents.UnpackCommand].
+	Unpack string
+	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
+	CopyTo string
+}
+
+// WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
+const WhereEtcdutlIs = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
+
+// Steps returns what a person does on the machines of the members.
+func (r Restore) Steps() ([]ops.ManualStep, error) {
+	if err := r.checkMembers(); err != nil {
+		return nil, err
+	}
+
+	var steps []ops.ManualStep
+	if r.Unpack != "" {
+		steps = append(steps, ops.ManualStep{Text: "Unpack the backup, which etcdutl cannot do.", Commands: []string{r.Unpack}})
+	}
+
+	if r.CopyTo != "" {
+		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
+		steps = append(steps, ops.ManualStep{
+			Text:     "Copy the database out of the data directory, which a later step moves away.",
+			Commands: []string{"cp " + config.ShellQuote(r.File) + " " + config.ShellQuote(outside)},
+		})
+		r.File = outside
+	}
+
+	stop, start := "On the machine of every member, stop etcd and move any old data away.", "On every machine, start etcd. "
+	pods := []string{"etcd"}
+	if r.Bump {
+		pods = append(pods, "kube-apiserver")
+		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), and its encryption configuration if it had one: the backup has none of them. " +
+			"Stop all API servers of Kubernetes. " + stop
+		start += "Then start the API servers, and restart controllers, schedulers and kubelets."
+	} else {
+		start += "Then restart programs that watch keys, in case revisions went back. " +
+			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
+	}
+	steps = append(steps, ops.Stop(stop, r.DataDir, pods...))
+
+	for i, m := range r.Members {
+		text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there.",
+			m.Name, strings.Join(m.PeerURLs, " "), r.File)
+		if i == 0 {
+			text += " " + WhereEtcdutlIs
+		}
+		steps = append(steps, ops.ManualStep{Text: text, Commands: r.staged(m)})
+	}
+	return append(steps, ops.Start(start, pods...)), nil
+}
+
+// Replacing returns the commands that restore one member while its old data is still in place.
+// That moves only if the restore has succeeded.
+func (r Restore) Replacing(m backup.Member) []string {
+	return r.staged(m, "{ "+ops.MoveAway(r.DataDir)+"; }")
+}
+
+// staged returns the commands that restore a member below its data directory, run makeRoom, and move
+// the result up. etcdutl refuses a directory that has anything in it, such as the lost+found of a
+// mount point, or the backup itself.
+func (r Restore) staged(m backup.Member, makeRoom ...string) []string {
+	stage := r.DataDir + "/member.restoring"
+	dir, quoted := config.ShellQuote(r.DataDir), config.ShellQuote(stage)
+
+	chain := slices.Concat(
+		[]string{r.command(m, stage), "chown -R --reference=" + dir + " " + quoted},
+		makeRoom,
+		[]string{"mv " + config.ShellQuote(stage+"/member") + " " + dir, "rmdir " + quoted},
+	)
+	return []string{"rm -rf " + quoted, strings.Join(chain, " && ")}
+}
+
+// Commands returns the etcdutl command with which each member creates its data
+// directory, in the order of Members. That must be empty, or not exist.
+func (r Restore) Commands() ([]string, error) {
+	if err := r.checkMembers(); err != nil {
+		return nil, err
+	}
+
+	commands := make([]string, len(r.Members))
+	for i, m := range r.Members {
+		commands[i] = r.command(m, r.DataDir)
+	}
+	return commands, nil
+}
+
+func (r Restore) checkMembers() error {
+	if len(r.Members) == 0 {
+		return errors.New("no members to restore the cluster to")
+	}
+	for _, m := range r.Members {
+		if m.Name == "" || len(m.PeerURLs) == 0 {
+			return fmt.Errorf("member %q has no name or no peer URL", m.Name)
+		}
+	}
+	return nil
+}
+
+// command returns the etcdutl command that restores one member to a directory.
+func (r Restore) command(m backup.Member, dir string) string {
+	var initial []string
+	for _, member := range r.Members {
+		for _, peer := range member.PeerURLs {
+			initial = append(initial, member.Name+"="+peer)
+		}
+	}
+
+	args := []string{
+		"etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", strings.Join(initial, ","),
+		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", dir,
+	}
+	if r.Copied {
+		args = append(args, "--skip-hash-check")
+	}
+	if r.Bump {
+		args = append(args, "--bump-revision", fmt.Sprint(revisionBump), "--mark-compacted")
+	}
+
+	for i, arg := range args {
+		args[i] = config.ShellQuote(arg)
+	}
+	return strings.Join(args, " ")
+}
+
+// unpackers are the commands that write a packed file to standard output.
+var unpackers = map[string]string{"bzip2": "bzip2 -dc", "gzip": "gzip -dc", "zstd": "zstd -dc", "tar": "tar -xOf", "zip": "unzip -p"}
+
+// UnpackCommand returns the command that unpacks the backup in a file, and the file that
+// it creates. etcdutl cannot do it. The command is empty if the backup is not packed.
+func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpacked string) {
+	if len(c.Packing) == 0 {
+		return "", file
+	}
+
+	var steps []string
+	for i, l := range c.Packing {
+		words := []string{unpackers[l.Form]}
+		switch {
+		case i == 0:
+			words = append(words, config.ShellQuote(file))
+		case l.Form == "tar":
+			words = append(words, "-")
+		}
+		if l.Path != "" {
+			words = append(words, config.ShellQuote(l.Path))
+		}
+		steps = append(steps, strings.Join(words, " "))
+	}
+
+	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // the command must not replace another backup
+	if backup.ToolOf(ctx, file) != "" {                                                   // it would count one more backup, and remove another
+		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
+	}
+	return strings.Join(steps, " | ") + " > " + config.ShellQuote(unpacked), unpacked
+}

@@ -1,0 +1,57 @@
+package snapshot
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+func TestCommands(t *testing.T) {
+	r := Restore{
+		File: "/backup/a b.db", Token: "t1", DataDir: "/var/lib/etcd",
+		Members: []backup.Member{{Name: "m1", PeerURLs: []string{"https://a:2380", "https://[::1]:2380"}}, {Name: "it's; rm", PeerURLs: []string{"https://b:2380"}}},
+	}
+	got, err := r.Commands()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const initial = `'m1=https://a:2380,m1=https://[::1]:2380,it'\''s; rm=https://b:2380'`
+	want := []string{
+		`etcdutl snapshot restore '/backup/a b.db' --name m1 --initial-cluster ` + initial + ` --initial-cluster-token t1 --initial-advertise-peer-urls 'https://a:2380,https://[::1]:2380' --data-dir /var/lib/etcd`,
+		`etcdutl snapshot restore '/backup/a b.db' --name 'it'\''s; rm' --initial-cluster ` + initial + ` --initial-cluster-token t1 --initial-advertise-peer-urls https://b:2380 --data-dir /var/lib/etcd`,
+	}
+	for i := range want {
+		if got[i] != want[i] {
+			t.Errorf("got  %s\nwant %s", got[i], want[i])
+		}
+	}
+	r.Bump = true
+	if got, _ := r.Commands(); !strings.HasSuffix(got[0], " --bump-revision 1000000000 --mark-compacted") {
+		t.Errorf("for Kubernetes: %s", got[0])
+	}
+	r.Members = append(r.Members, backup.Member{Name: "m3"})
+	if _, err := r.Commands(); err == nil {
+		t.Error("a member without an address was accepted")
+	}
+}
+
+func TestUnpackCommand(t *testing.T) {
+	layers := func(l ...backup.Layer) Contents { return Contents{Packing: l} }
+	gzip := backup.Layer{Form: "gzip"}
+	for _, c := range []struct {
+		contents       Contents
+		file, want, to string
+	}{
+		{layers(), "/b/a.db", "", "/b/a.db"},
+		{layers(gzip), "/b/a b.db.gz", "gzip -dc '/b/a b.db.gz' > '/b/a b-unpacked.db'", "/b/a b-unpacked.db"},
+		{layers(gzip), "a.db", "gzip -dc a.db > a-unpacked.db", "a-unpacked.db"},
+		{layers(backup.Layer{Form: "zip", Path: "x/etcd-snapshot"}), "etcd-snapshot-1.zip", "unzip -p etcd-snapshot-1.zip x/etcd-snapshot > etcd-snapshot-1-unpacked.db", "etcd-snapshot-1-unpacked.db"},
+		{layers(gzip, backup.Layer{Form: "tar", Path: "etcd.db"}), "all.tar.gz", "gzip -dc all.tar.gz | tar -xOf - etcd.db > all-unpacked.db", "all-unpacked.db"},
+		{layers(backup.Layer{Form: "tar", Path: "e.zst"}, backup.Layer{Form: "zstd"}), "all.tar", "tar -xOf all.tar e.zst | zstd -dc > all-unpacked.db", "all-unpacked.db"},
+	} {
+		if got, to := c.contents.UnpackCommand(t.Context(), c.file); got != c.want || to != c.to {
+			t.Errorf("%s: %s, to %s\nwant %s", c.file, got, to, c.want)
+		}
+	}
+}

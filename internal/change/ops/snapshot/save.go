@@ -1,0 +1,219 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Options of a backup.
+type Options struct {
+	// Cluster is the cluster to back up, with the credentials for operations,
+	// because etcd allows only root to read the database. Its Endpoints must be
+	// set.
+	Cluster config.Cluster
+	// Work is the directory for the test restore; empty means that of
+	// [backup.WorkDirectory].
+	Work string
+	// MinFree is how many bytes must stay free on the disks; 0 means 5 %, between 192 MiB
+	// and 1 GiB, and a negative number the whole disk.
+	MinFree int64
+	// Unproven skips the test restore.
+	Unproven bool
+	// Saved is called with the file of a backup that was saved; it may be nil. [Upload] removes
+	// the file afterwards.
+	Saved func(file string)
+	// Notice is called with warnings that do not prevent the backup; it may be nil.
+	Notice func(string)
+}
+
+func (o Options) notice(text string) {
+	if o.Notice != nil {
+		o.Notice(text)
+	}
+}
+
+// Save writes a backup to a file. The file appears, or replaces an existing one,
+// only when the backup is complete and its test restore has succeeded. If a
+// member fails, hangs or sends a damaged snapshot, the next one is tried.
+//
+// If there is not enough space for the test restore, the record has no ProvenAt.
+func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
+	o.Work = cmp.Or(o.Work, backup.WorkDirectory(ctx, file))
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return backup.Record{}, fmt.Errorf("%s is not a regular file, and would be replaced by one", file)
+	}
+	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // notice before the download
+		return backup.Record{}, fmt.Errorf("%s is not a directory in which the backup can be tested", o.Work)
+	}
+	if tool := backup.ToolOf(ctx, file); tool != "" {
+		o.notice(fmt.Sprintf("%s takes %s for one of its own backups, and may count it when it removes old ones: better save to another directory", tool, file))
+	}
+
+	r, err := o.trySources(ctx, func(s source) (backup.Record, error) {
+		size := s.status.DBSize.Or(0) // The free space is checked again while the file is written.
+		if err := checkFreeSpace(filepath.Dir(file), size, o.MinFree); err != nil {
+			return backup.Record{}, writeError{err}
+		}
+
+		part, err := backup.NewPart(file)
+		if err != nil {
+			return backup.Record{}, writeError{err}
+		}
+		defer part.Discard()
+
+		r, err := s.save(ctx, o.Cluster.Name, &spaceCheckingWriter{Writer: part, dir: filepath.Dir(file), minFree: o.MinFree})
+		if err != nil {
+			return r, err
+		}
+
+		if !o.Unproven {
+			err := testRestore(&r, part.Name(), o.Work, o.MinFree)
+			switch {
+			case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT): // better than having no backup
+				o.notice("the backup was not tested: " + err.Error())
+			case err != nil:
+				return r, err
+			case r.Revision < s.revision:
+				return r, fmt.Errorf("its backup ends at revision %d, although it had confirmed revision %d before", r.Revision, s.revision)
+			}
+		}
+
+		at, name := backup.Of(file)
+		if err := backup.Store(ctx, at, name, r, part.Publish); err != nil {
+			return r, writeError{err}
+		}
+		return r, nil
+	})
+
+	if err == nil && o.Saved != nil {
+		o.Saved(file)
+	}
+	return r, err
+}
+
+// Stream writes a backup to w. If it returns an error, the output must be
+// discarded: the hash is only checked at the end.
+func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) {
+	return o.trySources(ctx, func(s source) (backup.Record, error) {
+		r, err := s.save(ctx, o.Cluster.Name, w)
+		if err != nil { // w cannot be rewound to try another member
+			err = writeError{err}
+		}
+		return r, err
+	})
+}
+
+// trySources calls try with one member after the other, the best first, until one
+// succeeds.
+func (o Options) trySources(ctx context.Context, try func(source) (backup.Record, error)) (backup.Record, error) {
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster}) // no log: errors contain everything
+	if err != nil {
+		return backup.Record{}, err
+	}
+	defer dialer.Close()
+
+	found, err := sources(ctx, dialer, o.Cluster.Endpoints)
+	if err != nil {
+		return backup.Record{}, err
+	}
+	defer func() {
+		for _, s := range found {
+			s.conn.Close()
+		}
+	}()
+
+	for _, s := range found {
+		if one := found[0]; s.status.ClusterID != one.status.ClusterID {
+			return backup.Record{}, fmt.Errorf("the endpoints belong to different clusters: %s to %s, %s to %s",
+				one.conn.URL, one.status.ClusterID, s.conn.URL, s.status.ClusterID)
+		}
+	}
+
+	var errs []error
+	for _, s := range found {
+		switch {
+		case s.confirmed:
+		case s.status.IsLearner:
+			o.notice(s.conn.URL + " is a learner: the latest writes may be missing from the backup")
+		default:
+			o.notice(s.conn.URL + " sees no quorum: the latest writes may be missing from the backup")
+		}
+		if s.doubt != "" {
+			o.notice("the data of " + s.conn.URL + " may be wrong: " + s.doubt)
+		}
+
+		r, err := try(s)
+		if err == nil {
+			s.warnIfChanged(ctx, o.notice)
+			return r, nil
+		}
+
+		errs = append(errs, fmt.Errorf("%s: %w", s.conn.URL, err))
+		if _, ours := errors.AsType[writeError](err); ours || ctx.Err() != nil {
+			break
+		}
+		// etcd's error differs between releases. All members have the same users.
+		if strings.Contains(err.Error(), "permission denied") && !errors.Is(err, os.ErrPermission) {
+			errs = append(errs, errors.New("a backup needs an etcd user with the role root: give one with --user, or under operations in the configuration of the cluster"))
+			break
+		}
+	}
+	return backup.Record{}, errors.Join(errs...)
+}
+
+// warnIfChanged warns if the member has changed during the backup.
+func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
+	switch now, failure := s.conn.Status(ctx); {
+	case failure != nil:
+		notice(s.conn.URL + " no longer answers after the backup: " + failure.Text)
+	case now.Leader != s.status.Leader:
+		notice("the leader changed during the backup")
+	}
+}
+
+// save writes the member's database to w, and checks its hash.
+func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
+	r := backup.Record{
+		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
+		Doubt: s.doubt, TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.Or(s.revision)),
+	}
+	d := newDigest()
+	err := s.download(ctx, io.MultiWriter(w, d))
+	if err != nil {
+		return r, err
+	}
+	r.SHA256, err = d.check()
+	r.Size, r.Tail = d.size, hex.EncodeToString(d.last)
+	return r, err
+}
+
+// whoAmI returns the user and the host of this process. On Kubernetes the host is
+// the pod, and so names the job.
+func whoAmI() string {
+	name := strconv.Itoa(os.Getuid())
+	if u, err := user.Current(); err == nil && u.Username != "" {
+		name = u.Username
+	}
+	if host, err := os.Hostname(); err == nil {
+		name += "@" + host
+	}
+	return name
+}
+
+// now returns the time in the precision of records.
+func now() time.Time { return time.Now().UTC().Truncate(time.Second) }

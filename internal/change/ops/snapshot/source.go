@@ -1,0 +1,166 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// stallLimit is how long a member may send nothing. etcd starts to send at once,
+// from a copy-on-write view of its database.
+const stallLimit = 30 * time.Second
+
+// source is a member from which a backup can be taken.
+type source struct {
+	conn   *etcd.Conn
+	status cluster.Status
+	// confirmed is true if a linearizable read through the member succeeded before the
+	// backup, so its database has everything that was acknowledged by then.
+	confirmed bool
+	revision  int64 // of that read; 0 if unknown
+	// doubt says why its data may be wrong, and suspicion ranks that; see assess.
+	doubt     string
+	suspicion suspicion
+}
+
+// sources queries all endpoints concurrently and returns the members that answer,
+// best first; see compareSources.
+func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]source, error) {
+	found := make([]source, len(endpoints))
+	errs := make([]error, len(endpoints))
+	var all sync.WaitGroup
+	for i, url := range endpoints {
+		all.Go(func() { found[i], errs[i] = probe(ctx, dialer, url) })
+	}
+	all.Wait()
+
+	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
+	if len(found) == 0 {
+		return nil, fmt.Errorf("no member answers: %w", errors.Join(errs...))
+	}
+
+	assess(ctx, found)
+	slices.SortStableFunc(found, compareSources)
+	return found, nil
+}
+
+func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
+	conn, err := dialer.Dial(etcd.Address{URL: url})
+	if err != nil {
+		return source{}, err
+	}
+
+	reading, cancel := context.WithTimeout(ctx, etcd.LinearizableTimeout)
+	defer cancel()
+	read := make(chan cluster.Read, 1)
+	go func() { read <- conn.ConfirmingRead(reading) }()
+	status, failure := conn.Status(ctx)
+	if failure != nil { // a member that hangs would not answer the read either
+		cancel()
+	}
+
+	r := <-read
+	if failure != nil {
+		conn.Close()
+		return source{}, fmt.Errorf("%s: %s", url, failure.Text)
+	}
+	revision := r.Revision.Or(0) // A member that confirmed no revision sets no minimum for its backup.
+	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: revision}, nil
+}
+
+// compareSources sorts members whose data is least in doubt first, then those that see a
+// quorum, then followers, because the leader is busy enough, and then the most
+// advanced.
+func compareSources(a, b source) int {
+	falseFirst := func(a, b bool) int {
+		switch {
+		case a == b:
+			return 0
+		case b:
+			return -1
+		}
+		return 1
+	}
+	return cmp.Or(
+		cmp.Compare(a.suspicion, b.suspicion),
+		falseFirst(!a.confirmed, !b.confirmed),
+		falseFirst(a.leads(), b.leads()),
+		cmp.Compare(b.status.Applied.Or(0), a.status.Applied.Or(0)), // An unknown index comes last.
+	)
+}
+
+func (s source) leads() bool { return s.status.Leader == s.status.MemberID }
+
+// members returns the voting members of the cluster, according to this member.
+func (s source) members(ctx context.Context) []backup.Member {
+	list, failure := s.conn.MemberList(ctx, 1000)
+	if failure != nil {
+		return nil
+	}
+	return Voters(list.Members)
+}
+
+// Voters returns the voting members that have a name, by name.
+func Voters(list []cluster.ListedMember) []backup.Member {
+	var members []backup.Member
+	for _, m := range list {
+		if m.Name != "" && !m.IsLearner {
+			members = append(members, backup.Member{Name: m.Name, PeerURLs: m.PeerURLs})
+		}
+	}
+	slices.SortFunc(members, func(a, b backup.Member) int { return strings.Compare(a.Name, b.Name) })
+	return members
+}
+
+// download copies the member's database to w.
+func (s source) download(ctx context.Context, w io.Writer) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(stallLimit, func() { cancel(fmt.Errorf("it has sent nothing for %s", stallLimit)) })
+	defer stalled.Stop()
+
+	err := s.conn.Call(ctx, func(ctx context.Context) error {
+		stream, err := s.conn.Maintenance.Snapshot(ctx, &pb.SnapshotRequest{})
+		if err != nil {
+			return err
+		}
+
+		for {
+			part, err := stream.Recv()
+			if errors.Is(err, io.EOF) {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+
+			stalled.Reset(stallLimit)
+			if _, err := w.Write(part.GetBlob()); err != nil {
+				return writeError{err}
+			}
+		}
+	})
+
+	if cause := context.Cause(ctx); err != nil && cause != nil {
+		err = cause
+	}
+	return err
+}
+
+// writeError means that the backup could not be written. Trying another member
+// would not help.
+type writeError struct{ error }
+
+func (e writeError) Unwrap() error { return e.error }

@@ -1,0 +1,92 @@
+package snapshot
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+
+	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// testRestore restores a snapshot as a separate member, in a temporary directory below
+// work, and reads the whole result: its pages must be consistent and every key
+// must be readable. This needs as much disk space as the snapshot, and memory for
+// all keys.
+//
+// If the test succeeds, testRestore notes the result in r. If r.Copied is set, the file is a copied
+// database without a hash.
+//
+// If less than minFree bytes would stay free, the error is ENOSPC; see [Options].
+func testRestore(r *backup.Record, file, work string, minFree int64) (err error) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	if err := checkFreeSpace(work, info.Size()+walFile, minFree); err != nil {
+		return err
+	}
+
+	directory, done, err := backup.TempDir(work, "restore-test")
+	if err != nil {
+		return writeError{fmt.Errorf("no directory to restore it in: %w", err)}
+	}
+	defer done()
+
+	defer recoverAsError(&err, file+" cannot be restored in "+work)
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+
+	const peer = "http://127.0.0.1:2380" // of a member that is never started
+	data := filepath.Join(directory, "data")
+	etcdutl := snapshot.NewV3(logging.SilentZap())
+	if err := etcdutl.Restore(snapshot.RestoreConfig{
+		SnapshotPath: file, Name: "proof", OutputDataDir: data,
+		PeerURLs: []string{peer}, InitialCluster: "proof=" + peer, InitialClusterToken: "proof",
+		SkipHashCheck: r.Copied,
+	}); err != nil {
+		return fmt.Errorf("%s cannot be restored: %w", file, err)
+	}
+
+	status, err := ReadStatus(filepath.Join(data, "member", "snap", "db"))
+	if err != nil {
+		return fmt.Errorf("%s was restored, but cannot be read: %w", file, err)
+	}
+
+	r.Revision, r.Keys, r.ProvenAt = status.Revision, status.TotalKey, now()
+	return nil
+}
+
+// Status is what `etcdutl snapshot status` reports about a database.
+type Status = snapshot.Status
+
+// ReadStatus reads a whole database, without checking its hash; see [Open]. It needs memory for
+// all keys.
+func ReadStatus(database string) (s Status, err error) {
+	defer recoverAsError(&err, "the database is damaged")
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	if s, err = snapshot.NewV3(logging.SilentZap()).Status(database); err != nil {
+		return s, err
+	}
+
+	// Unlike etcd, etcdutl counts the mark of --bump-revision as a key, and misses a revision that
+	// only the last compaction shows.
+	counted, err := census.Count(database)
+	if err != nil {
+		return s, err
+	}
+	s.TotalKey, s.Revision = int(counted.Keys), counted.Revision
+	return s, nil
+}
+
+// recoverAsError turns a panic into an error. If a member's database was damaged before the snapshot,
+// the hash is right but the content is not. That can make etcd's code panic, or access unmapped
+// memory, which is a panic with debug.SetPanicOnFault.
+func recoverAsError(err *error, what string) {
+	if r := recover(); r != nil {
+		*err = fmt.Errorf("%s: %v", what, r)
+	}
+}

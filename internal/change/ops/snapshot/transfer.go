@@ -1,0 +1,133 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Upload saves a backup in a backend that is not on disk. It is made and tested in a
+// directory below o.Work first, by default that of temporary files.
+func Upload(ctx context.Context, o Options, backend backup.Backend, name string) (backup.Record, error) {
+	if err := checkReachable(ctx, backend, name); err != nil {
+		return backup.Record{}, err
+	}
+
+	directory, done, err := TempDir(o.Work)
+	if err != nil {
+		return backup.Record{}, err
+	}
+	defer done()
+
+	o.Work = directory
+	file := filepath.Join(directory, path.Base(name))
+	r, err := Save(ctx, o, file)
+	if err != nil {
+		return r, err
+	}
+
+	f, err := os.Open(file)
+	if err != nil {
+		return r, err
+	}
+	defer func() { _ = f.Close() }()
+	return r, backup.Store(ctx, backend, name, r, func() error { return backend.Put(ctx, name, f, r.Size) })
+}
+
+// checkReachable returns an error if the backend rejects requests, so that a wrong key does not
+// show up only after the download from etcd. Keys may be allowed to write only.
+func checkReachable(ctx context.Context, backend backup.Backend, name string) error {
+	f, err := backend.Open(ctx, name+backup.RecordSuffix)
+	if err == nil {
+		return f.Close()
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, backup.ErrArchived) {
+		return nil
+	}
+	return err
+}
+
+// Download copies a backup and its record to a directory, and returns the path of the copy.
+// It does not replace a file, and leaves none if it fails. minFree is as in [Options].
+func Download(ctx context.Context, backend backup.Backend, name, directory string, minFree int64) (string, error) {
+	f, err := backend.Stat(ctx, name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", fmt.Errorf("there is no backup %s", name)
+	case errors.Is(err, fs.ErrPermission): // that is all that a store tells access keys which may not list
+		return "", fmt.Errorf("the backup may not be read, or does not exist: %w", err)
+	case err != nil:
+		return "", err
+	}
+
+	file := filepath.Join(directory, path.Base(name))
+	if _, err := os.Lstat(file); err == nil {
+		return "", fmt.Errorf("%s exists already, and was not compared with the backup: move it away", file)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	if err := checkFreeSpace(directory, f.Size, minFree); err != nil {
+		return "", err
+	}
+	if err := transfer(ctx, backend, f, file); err != nil {
+		return "", err
+	}
+
+	err = os.Chtimes(file, f.Time, f.Time) // the time of the backup, if there is no record
+	if err == nil {
+		err = backup.CopyRecord(ctx, backend, name, file)
+	}
+	if err != nil { // the next attempt would refuse to replace the file
+		return "", errors.Join(err, os.Remove(file))
+	}
+	return file, nil
+}
+
+func transfer(ctx context.Context, from backup.Backend, f backup.File, file string) error {
+	content, err := from.Open(ctx, f.Name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = content.Close() }()
+	to, local := backup.Of(file)
+	return to.Put(ctx, local, &exactSizeReader{Reader: content, size: f.Size}, f.Size)
+}
+
+// exactSizeReader fails instead of reading more than the size that there is room for, or less.
+type exactSizeReader struct {
+	io.Reader
+
+	size, read int64
+}
+
+func (s *exactSizeReader) Read(p []byte) (int, error) {
+	n, err := s.Reader.Read(p)
+	s.read += int64(n)
+
+	switch {
+	case s.read > s.size:
+		return 0, fmt.Errorf("the store sends more than the %d bytes of the object: it was replaced meanwhile, or the store unpacks it", s.size)
+	case s.read < s.size && errors.Is(err, io.EOF):
+		return n, fmt.Errorf("the download is incomplete: the store has sent %d of the %d bytes of the object, which may have been replaced meanwhile",
+			s.read, s.size)
+	}
+	return n, err
+}
+
+// TempDir returns a temporary directory below work, by default below that of temporary
+// files.
+func TempDir(work string) (directory string, done func(), err error) {
+	directory, done, err = backup.TempDir(cmp.Or(work, os.TempDir()), "etcd-monitor-transfer")
+	if err != nil {
+		return "", nil, fmt.Errorf("no directory for a temporary copy of the backup, see --work-dir: %w", err)
+	}
+	return directory, done, nil
+}

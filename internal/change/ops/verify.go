@@ -1,0 +1,106 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+)
+
+// worseError is the error if an operation has left the cluster worse than it was. It does not wrap
+// an earlier error, so that the operation counts as failed even if it was cancelled or refused. Only
+// a blockedError is passed on, because it keeps the lock.
+type worseError struct {
+	blocked     error  // nil unless there was one
+	earlier     string // why the operation had already failed; "" if it had not
+	regressions string
+}
+
+func (e worseError) Error() string {
+	text := "the cluster is worse than before the operation: " + e.regressions
+	if e.earlier == "" {
+		return text
+	}
+	return text + ". Before that: " + e.earlier
+}
+
+func (e worseError) Unwrap() error { return e.blocked }
+
+// disarmNew disarms an alarm NOSPACE that was raised during the operation, if its steps have made
+// room. Our own notes can raise it in spite of all care: a file may grow after the last observation, or the
+// configured quota may be wrong. If the alarm stays, verify reports it.
+func (r *runner) disarmNew(ctx context.Context) error {
+	defragmented := func(s StepResult) bool { return s.Action == Defrag && s.State == Done }
+	if r.before.NoSpace() || !slices.ContainsFunc(r.result.Steps, defragmented) {
+		return nil
+	}
+
+	ctx = context.WithoutCancel(ctx)
+	f, err := r.client.observe(ctx)
+	if err != nil {
+		return err
+	}
+	if f.NoSpace() && f.checkChangeable() == nil && f.checkSpaceFreed(&r.before) == nil {
+		return r.step(ctx, Step{Action: Disarm, Text: "disarm the alarm NOSPACE, which was raised during the operation", earlier: &r.before})
+	}
+	return nil
+}
+
+// verify returns err, the error of the operation so far, unless the cluster is worse than before.
+// It waits as long as an election may take, even if ctx has ended. released is our lock once we
+// have tried to release it, otherwise nil.
+func (r *runner) verify(ctx context.Context, released heldLock, err error) error {
+	var worse worseError
+	timeout := r.timeouts.Check
+	if err != nil && !errors.Is(err, context.Canceled) {
+		timeout /= 3 // The failed step has waited already, and the failure must not be reported late.
+	}
+	if blocked, ok := errors.AsType[blockedError](err); ok {
+		worse.blocked, released, timeout = blocked, nil, 0 // The member has been waited for.
+	}
+
+	previous, verified := errors.AsType[worseError](err)
+	if verified {
+		timeout = 0
+	}
+
+	worse.regressions = r.regressions(context.WithoutCancel(ctx), released, timeout)
+	switch {
+	case worse.regressions == "" || worse.regressions == previous.regressions:
+		return err
+	case errors.Is(err, context.Canceled):
+		worse.earlier = cancellation(err)
+	case err != nil:
+		worse.earlier = err.Error()
+	}
+	return worse
+}
+
+// regressions describes how the cluster is worse than before after the timeout; "" if it is not.
+func (r *runner) regressions(ctx context.Context, released heldLock, timeout time.Duration) string {
+	for limit := time.Now().Add(timeout); ; background.Sleep(ctx, pollInterval) {
+		a := beforeAndAfter{before: r.before, steps: r.result.Steps}
+		if released != nil {
+			once, cancel := context.WithTimeout(ctx, callTimeout)
+			a.notes, a.notesErr = released.leftovers(once)
+			cancel()
+		}
+
+		var err error
+		if a.after, err = r.client.observe(ctx); err != nil {
+			return "its state is unknown (" + err.Error() + "): see " + r.before.quoted("endpoint status")
+		}
+
+		var texts []string
+		transient := false
+		for _, regression := range a.regressions() {
+			texts, transient = append(texts, regression.text), transient || !regression.permanent
+		}
+		if !transient || time.Now().After(limit) {
+			return strings.Join(texts, "; ")
+		}
+	}
+}

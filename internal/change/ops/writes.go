@@ -1,0 +1,262 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+const (
+	// maxWatchLag is how far a watch of all keys may fall behind. To catch up, the member reads the
+	// missing revisions with writes locked out, and reads them again for every thousand that it sends.
+	maxWatchLag = 2 * time.Second
+	// revisionInterval is how often the member is asked for its revision, which shows the lag.
+	revisionInterval = 200 * time.Millisecond
+)
+
+// ErrBehind is returned by WatchWrites if it gave up.
+var ErrBehind = fmt.Errorf("the watch fell more than %s behind and was ended, because catching up could stall the member", maxWatchLag)
+
+// WriteWatch says how long to watch all keys, and who receives the changes.
+type WriteWatch struct {
+	Duration time.Duration
+	// Started is called once, when the member has accepted the watch.
+	Started func(member string)
+	// Count is called for every change, in order. size is that of etcd's record with key, value
+	// and revisions, in bytes.
+	Count func(key, value []byte, size int, deleted bool)
+}
+
+// Watched says what a watch has covered. Started is zero if no member accepted it.
+type Watched struct {
+	Member  string
+	Cluster cluster.ID
+	Started time.Time
+	// Duration is the time in which the delivered changes were made.
+	Duration time.Duration
+	// All changes after the revision From were delivered, up to and including To. After an
+	// error, a part of the next revision may have been delivered too.
+	From, To int64
+}
+
+// WatchWrites delivers the changes of all keys from now on. It uses one watch, and never
+// resumes it. If it ends early, it returns what it has covered together with the error.
+func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WriteWatch) (Watched, error) {
+	id, err := f.memberToWatch()
+	if err != nil {
+		return Watched{}, err
+	}
+	conn, err := c.conn(id)
+	if err != nil {
+		return Watched{}, err
+	}
+
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	changes, err := conn.WatchAll(ctx)
+	if err != nil {
+		return Watched{}, watchError(f.LabelOf(id), err)
+	}
+	created := changes.Created
+	w := &writeWatcher{
+		options: o, responses: make(chan *pb.WatchResponse), samples: make(chan revisionSample), failures: make(chan error, 2),
+		Watched: Watched{
+			Member: f.LabelOf(cluster.ID(created.GetMemberId())), Cluster: cluster.ID(created.GetClusterId()),
+			Started: time.Now(), From: created.GetRevision(), To: created.GetRevision(),
+		},
+	}
+	o.Started(w.Member)
+
+	tasks.Go(func() { w.failures <- w.receive(ctx, changes) })
+	tasks.Go(func() { w.failures <- w.sample(ctx, conn) })
+	err = w.run(ctx)
+	return w.Watched, err
+}
+
+// memberToWatch prefers a follower, because the leader has more work. If no member is healthy,
+// one that answers will do: an overloaded cluster is the reason to look.
+func (f *Facts) memberToWatch() (cluster.ID, error) {
+	if !f.Up || cluster.IsTrue(f.SplitBrain.ClusterID) || cluster.IsFalse(f.HasQuorum) {
+		return 0, f.checkOperable()
+	}
+
+	candidates := slices.Concat(f.healthyVoters(f.Leader.Leader), f.healthyVoters())
+	for i := range f.Members {
+		if m := &f.Members[i]; !m.Learner && cluster.IsTrue(m.Up) {
+			candidates = append(candidates, m)
+		}
+	}
+	for _, m := range candidates {
+		if f.Endpoints[m.ID] != "" {
+			return m.ID, nil
+		}
+	}
+	return 0, cmp.Or(f.checkOperable(), errors.New("no voting member can be watched: "+f.describeUnhealthy(0)))
+}
+
+// watchError explains why a watch of all keys failed on a member.
+func watchError(member string, err error) error {
+	switch {
+	case status.Code(err) == codes.PermissionDenied:
+		return errors.New("permission denied: this user may not read all keys, which a watch of all writes needs; use one with the role root")
+	case errors.Is(err, rpctypes.ErrNoLeader):
+		return fmt.Errorf("%s has lost its leader, and receives no more writes: `etcd-monitor diagnose` shows why", member)
+	}
+	return fmt.Errorf("watch %s: %w", member, err)
+}
+
+// revisionSample is a revision that the member had reached at a time.
+type revisionSample struct {
+	revision int64
+	at       time.Time
+	final    bool // the time is over
+}
+
+// writeWatcher is a running watch. Only run changes its fields.
+type writeWatcher struct {
+	options WriteWatch
+	Watched
+
+	responses chan *pb.WatchResponse
+	samples   chan revisionSample
+	failures  chan error
+
+	pending []revisionSample // not delivered yet, the oldest first
+	latest  int64            // the revision of the last change, which may have more
+	end     revisionSample   // zero until the time is over
+}
+
+func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error {
+	for {
+		resp, err := changes.Next()
+		if err != nil {
+			return err
+		}
+		select {
+		case w.responses <- resp:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// sample reads the member's revision again and again. Unlike Status, a read needs no other
+// permission than the watch. The final one is linearizable: a member needs seconds to report that it
+// has lost its leader, and until then its silence would look like a cluster without writes.
+func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
+	for background.Sleep(ctx, revisionInterval) {
+		final := time.Since(w.Started) >= w.options.Duration
+		once, cancel := context.WithTimeout(ctx, callTimeout)
+		resp, err := etcd.Ask(once, conn, conn.KV.Range, &pb.RangeRequest{Key: []byte(etcd.HealthKey), Serializable: !final, CountOnly: true})
+		cancel()
+
+		switch {
+		case status.Code(err) == codes.DeadlineExceeded:
+			return fmt.Errorf("it has not answered for %s", callTimeout)
+		case err != nil && etcd.LeaderChanged(err.Error()):
+			continue
+		case err != nil:
+			return err
+		}
+
+		select {
+		case w.samples <- revisionSample{revision: resp.GetHeader().GetRevision(), at: time.Now(), final: final}:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}
+
+// run delivers changes until the time is over and the revision of that moment has arrived.
+func (w *writeWatcher) run(ctx context.Context) error {
+	tick := time.NewTicker(revisionInterval)
+	defer tick.Stop()
+
+	for awake := w.Started; !w.end.final || w.To < w.end.revision; {
+		var resp *pb.WatchResponse
+		var err error
+		select {
+		case resp = <-w.responses:
+		case s := <-w.samples:
+			w.note(s)
+		case err = <-w.failures:
+			err = watchError(w.Member, err)
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+
+		// If this process was suspended, the member may hold a backlog that no sample shows yet.
+		now, current := time.Now(), awake
+		w.pending = slices.DeleteFunc(w.pending, func(s revisionSample) bool { return s.revision <= w.To })
+		if len(w.pending) > 0 && w.pending[0].at.Before(current) {
+			current = w.pending[0].at
+		}
+		w.Duration, awake = current.Sub(w.Started), now
+		if now.Sub(current) > maxWatchLag {
+			return ErrBehind
+		}
+
+		if err := cmp.Or(ctx.Err(), err); err != nil {
+			return err
+		}
+		if err := w.deliver(resp); err != nil {
+			return err
+		}
+	}
+
+	w.Duration = w.end.at.Sub(w.Started)
+	return nil
+}
+
+// note records a sample. The first final one determines the last revision.
+func (w *writeWatcher) note(s revisionSample) {
+	if w.end.final {
+		return
+	}
+	s.revision = max(s.revision, w.latest)
+	w.pending = append(w.pending, s)
+	if s.final {
+		w.end = s
+	}
+}
+
+// deliver passes on the changes in a response, which may be nil.
+func (w *writeWatcher) deliver(resp *pb.WatchResponse) error {
+	for _, e := range resp.GetEvents() {
+		revision := e.GetKv().GetModRevision()
+		switch {
+		case revision <= w.From: // etcd reads the revision of its first header after it has begun to watch
+			continue
+		case revision > max(w.latest, w.From)+1: // every revision changes a key
+			return fmt.Errorf("%s did not send the changes of revision %d", w.Member, max(w.latest, w.From)+1)
+		case w.end.final && revision > w.end.revision:
+			w.To = w.end.revision
+			return nil
+		}
+		w.To, w.latest = revision-1, revision
+		w.options.Count(e.Kv.Key, e.Kv.Value, proto.Size(e.Kv), e.Type == mvccpb.Event_DELETE)
+	}
+
+	if len(resp.GetEvents()) > 0 && !resp.Fragment {
+		w.To = max(w.To, w.latest)
+	}
+	return nil
+}

@@ -1,0 +1,167 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// shownKeys is how many of the lost keys the text names. The JSON has all.
+const shownKeys = 20
+
+// describeLoss says what the new cluster lacks: first the bound, then what each source shows about it.
+func (p *planner) describeLoss() {
+	lines := []string{p.bound()}
+	for _, s := range p.kin {
+		lines = append(lines, p.beside(s), p.onlyInLog(s))
+		if s.Damage != "" {
+			lines = append(lines, fmt.Sprintf("etcd cannot start from %v: %s.", s, s.Damage))
+		}
+	}
+
+	slices.Sort(p.LostKeys)
+	p.LostKeys = slices.Compact(p.LostKeys)
+	lines = append(lines, describeKeys(p.LostKeys))
+
+	if _, unread := p.voters((*Source).hasWholeLog); len(unread) > 0 && !p.losesNothing() {
+		lines = append(lines, fmt.Sprintf("How much that is in all is unknown, because no whole log of %s was given (--data-dir).",
+			english.WordSeries(unread, "or")))
+	}
+	for _, doubt := range p.doubts {
+		lines = append(lines, "Warning: "+doubt+".")
+	}
+	if len(p.kin) < len(p.Sources) {
+		lines = append(lines, "Whatever is only in a source that could not be compared is lost, too.")
+	}
+
+	p.Lost = strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
+}
+
+func (p *planner) bound() string {
+	if p.losesNothing() {
+		return fmt.Sprintf("Nothing that was acknowledged, unless a member has run since its directory was copied. "+
+			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
+	}
+	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.end(), p.chosen)
+}
+
+// end says up to where a recovery from the source keeps the data.
+func (s *Source) end() string {
+	if s.Revision == nil || s.Replays {
+		return fmt.Sprintf("raft entry %d", *s.Index)
+	}
+	return fmt.Sprintf("revision %d (raft entry %d)", *s.Revision, *s.Index)
+}
+
+// losesNothing reports whether the given logs prove that. etcd acknowledges a write only when a quorum
+// has logged it, so it is in one of them if the other voters are too few for a quorum.
+func (p *planner) losesNothing() bool {
+	read, unread := p.voters(func(s *Source) bool { return s.hasWholeLog() && s.intactVoter() })
+	if len(read) == 0 || len(unread) >= cluster.QuorumSize(len(read)+len(unread)) {
+		return false
+	}
+
+	hasMore := func(s *Source) bool {
+		return s.committed() > *p.chosen.Index || len(s.writesAfter(*p.chosen.Index)) > 0
+	}
+	return len(p.doubts) == 0 && !slices.ContainsFunc(p.kin, hasMore) && p.votersAreCurrent()
+}
+
+// committed returns the last raft entry of which the source has the result, in its database or in a
+// snapshot. What it has beyond that is in [Source.writesAfter].
+func (s *Source) committed() uint64 {
+	if s.dir != nil {
+		return max(s.applied, s.dir.Start)
+	}
+	return *s.Index
+}
+
+// votersAreCurrent reports whether an intact voter has all that any source shows to be committed. If
+// a majority is given and none has, their directories are old copies.
+func (p *planner) votersAreCurrent() bool {
+	var latest, ofVoters uint64
+	for _, s := range p.kin {
+		has := s.committed()
+		latest = max(latest, has)
+		if s.dir != nil {
+			latest, has = max(latest, s.dir.Log.Commit), max(has, s.dir.Log.Last)
+		}
+		if s.intactVoter() {
+			ofVoters = max(ofVoters, has)
+		}
+	}
+	return ofVoters >= latest
+}
+
+// voters returns the names of the voting members of which a source meets a condition, and of the rest.
+func (p *planner) voters(condition func(*Source) bool) (with, without []string) {
+	for _, m := range p.members() {
+		name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
+		switch {
+		case m.IsLearner:
+		case slices.ContainsFunc(p.kin, func(s *Source) bool { return s.id == m.ID && condition(s) }):
+			with = append(with, name)
+		default:
+			without = append(without, name)
+		}
+	}
+
+	slices.Sort(with)
+	slices.Sort(without)
+	return with, without
+}
+
+// beside says how another source stands to the chosen one; "" if it would give the same.
+func (p *planner) beside(s *Source) string {
+	switch chosen := p.chosen; {
+	case s.Index == nil || *s.Index == *chosen.Index:
+		return ""
+	case *s.Index > *chosen.Index:
+		return fmt.Sprintf("Not used, although it has later data, which is lost: %v, up to %s.", s, s.end())
+	case s.ofMember() && s.Revision != nil && chosen.database != nil && chosen.database.Compacted >= *s.Revision:
+		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s. A compaction has removed the proof that "+
+			"its last writes are kept. If it is of a cluster that was restored later with the same IDs, choose it with --use.",
+			chosen, s, s.end())
+	default:
+		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s.", chosen, s, s.end())
+	}
+}
+
+// onlyInLog says which writes in the log of a source the new cluster lacks, and notes their keys.
+func (p *planner) onlyInLog(s *Source) string {
+	writes := s.writesAfter(*p.chosen.Index)
+	if len(writes) == 0 {
+		return ""
+	}
+	for _, w := range writes {
+		p.LostKeys = append(p.LostKeys, w.Keys...)
+	}
+
+	text := fmt.Sprintf("The log in %v has %s after that, which clients may have seen succeed, and which these steps lose.",
+		s, cluster.Count(len(writes), "write"))
+	if committed := len(writes) - len(s.writesAfter(max(s.dir.Log.Commit, *p.chosen.Index))); committed > 0 && s.Role == Learner && s.Damage == "" {
+		text += fmt.Sprintf(" To keep %d of them, start etcd on that directory as usual, stop it after a minute, and run this command again.", committed)
+	}
+	return text
+}
+
+func describeKeys(keys []string) string {
+	if len(keys) == 0 {
+		return ""
+	}
+
+	var shown []string
+	for _, key := range keys[:min(len(keys), shownKeys)] {
+		shown = append(shown, ops.ShowKey(key))
+	}
+	if more := len(keys) - len(shown); more > 0 {
+		shown = append(shown, fmt.Sprintf("and %d more, which -w json lists", more))
+	}
+	return "The keys of those writes (of a range, the first): " + strings.Join(shown, ", ")
+}

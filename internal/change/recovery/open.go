@@ -1,0 +1,151 @@
+package recovery
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Files are the data directories and backups that the operator has given.
+type Files struct {
+	Sources []*Source
+
+	work    string // for databases that are packed or locked
+	cleanup []func()
+}
+
+// Open reads every directory and backup whole. What this machine cannot read is an error; what is
+// damaged becomes a source that says so. The caller must close the result.
+func Open(ctx context.Context, directories, backups []string) (*Files, error) {
+	f := &Files{}
+	if len(directories)+len(backups) == 0 {
+		return f, nil
+	}
+
+	// A full disk must not stop a recovery that needs no copy. One that does will report the error.
+	f.work = os.TempDir()
+	if work, done, err := backup.TempDir(f.work, "etcd-monitor-recovery"); err == nil {
+		f.work, f.cleanup = work, []func(){done}
+	}
+
+	if err := f.read(ctx, directories, backups); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// Close removes the temporary copies.
+func (f *Files) Close() {
+	for _, done := range f.cleanup {
+		done()
+	}
+}
+
+func (f *Files) read(ctx context.Context, directories, backups []string) error {
+	for _, name := range directories {
+		d, err := datadir.Read(name, f.work)
+		if err != nil {
+			return err
+		}
+		f.Sources = append(f.Sources, ofDirectory(name, &d))
+	}
+
+	for _, name := range backups {
+		s, err := f.readBackup(ctx, name)
+		if err != nil {
+			return fmt.Errorf("--snapshot: %w", err)
+		}
+		f.Sources = append(f.Sources, s)
+	}
+	return ctx.Err()
+}
+
+func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
+	s := &Source{Name: name, Kind: Backup, method: unusable, file: name}
+
+	var database datadir.Database
+	contents, file, done, err := snapshot.Open(name, f.work, 0)
+	if err == nil {
+		f.cleanup = append(f.cleanup, done)
+		database, err = datadir.ReadDatabase(file, f.work)
+	}
+	if contents.Copied {
+		s.Kind = DatabaseFile
+	}
+	if errors.Is(err, syscall.ENOSPC) {
+		return nil, fmt.Errorf("%s: too little space in %s to unpack or copy it: set TMPDIR to another directory", name, os.TempDir())
+	}
+	if datadir.Unreadable(err) {
+		return nil, err
+	}
+	if err != nil {
+		s.Damage = err.Error()
+		return s, nil
+	}
+
+	record, err := backup.Describe(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if contents.DescribedBy(record) {
+		s.ClusterID, s.Doubt = record.ClusterID, record.Doubt
+	}
+	s.setDatabase(&database)
+	return s, nil
+}
+
+// Difference returns a revision that two sources have with different content, or 0 if it finds none.
+// Equal IDs do not rule that out: etcd derives them from the peer URLs and the token, and keeps them
+// when a new cluster is forced.
+type Difference func(a, b *Source) (revision int64, err error)
+
+// DifferenceIn returns a Difference that reads the files, and asks the running members of c.
+func DifferenceIn(ctx context.Context, c *ops.Cluster) Difference {
+	return func(a, b *Source) (int64, error) {
+		if b.Kind == RunningMember {
+			a, b = b, a
+		}
+
+		switch {
+		case b.database == nil:
+			return 0, nil
+		case a.database != nil:
+			return datadir.Difference(a.database, b.database)
+		case a.Kind == RunningMember:
+			return differenceFromMember(ctx, c, a.id, *a.Revision, b.database)
+		}
+		return 0, nil
+	}
+}
+
+// sampledPuts is how many writes a running member is asked for. Histories that have parted differ in
+// their last writes, so this saves the download of its database.
+const sampledPuts = 100
+
+func differenceFromMember(ctx context.Context, c *ops.Cluster, member cluster.ID, at int64, d *datadir.Database) (int64, error) {
+	puts, err := d.LastPuts(sampledPuts, at)
+	if err != nil {
+		return 0, err
+	}
+
+	for _, put := range puts {
+		found, err := c.KeyAt(ctx, member, put.Key, put.Revision)
+		if err != nil || found.Compacted {
+			return 0, err
+		}
+		if found.Modified != put.Revision || !bytes.Equal(found.Value, put.Value) {
+			return put.Revision, nil
+		}
+	}
+	return 0, nil
+}

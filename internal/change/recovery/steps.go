@@ -1,0 +1,206 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// step adds a step whose commands are the same on every platform.
+func (p *planner) step(text string, commands ...string) {
+	p.Steps = append(p.Steps, ops.ManualStep{Text: text, Commands: append([]string{}, commands...)})
+}
+
+func (p *planner) addSteps() {
+	if !p.Facts.HasQuorum.OK {
+		p.step(fmt.Sprintf("Make sure that the quorum is lost: that is not certain from here (%s). "+
+			"If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
+	}
+	p.adviseRestart()
+
+	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
+		if p.chosen.hasAlarm(alarm) {
+			p.step(fmt.Sprintf("The alarm %s is active in %v, and the new cluster keeps it. As soon as that runs, use ctl repair %s.",
+				alarm, p.chosen, strings.ToLower(alarm)))
+		}
+	}
+
+	if p.chosen.method == restoreEveryone {
+		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers()}
+		return
+	}
+	p.fromSurvivor()
+}
+
+// adviseRestart names the way that needs no recovery, if there may be one.
+func (p *planner) adviseRestart() {
+	intact, others := p.voters((*Source).intactVoter)
+	voters := len(intact) + len(others)
+
+	switch quorum := cluster.QuorumSize(voters); {
+	case p.chosen.method == startAlone: // The steps are that way.
+	case len(intact) >= quorum && p.votersAreCurrent():
+		p.step(fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
+			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible.",
+			english.WordSeries(intact, "and")))
+	case len(intact) < quorum && voters > 1:
+		p.step(fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
+			"the cluster works again with every acknowledged write. Continue only if that is impossible.", quorum, voters))
+	}
+}
+
+// newMembers returns the voting members of the new cluster. A backup may be old, or of another
+// cluster, so the list of a member takes precedence unless the backup is known to be later.
+func (p *planner) newMembers() []backup.Member {
+	if len(p.Members) > 0 {
+		return p.Members
+	}
+
+	isOfMember := func(s *Source) bool { return s.ofMember() && len(s.members) > 0 }
+	lists := p.kin
+	if i := slices.IndexFunc(p.Sources, isOfMember); i >= 0 && p.chosen.dir == nil && !slices.ContainsFunc(p.kin, isOfMember) {
+		lists = p.Sources[i:]
+	}
+
+	for _, s := range lists {
+		if voters := snapshot.Voters(s.members); len(voters) > 0 {
+			return voters
+		}
+	}
+	return nil
+}
+
+// fromSurvivor adds the steps that start the chosen member as a cluster of its own, and then add the others.
+func (p *planner) fromSurvivor() {
+	s, members := p.chosen, p.newMembers()
+	listed := cluster.Listed(p.members(), s.id)
+
+	self := backup.Member{Name: listed.Name, PeerURLs: listed.PeerURLs}
+	if self.Name == "" && len(p.Members) > 0 { // No source knows its name, so the operator's first is taken.
+		self.Name = p.Members[0].Name
+	}
+	if i := slices.IndexFunc(members, func(m backup.Member) bool { return m.Name == self.Name }); i >= 0 {
+		self, members = members[i], slices.Delete(slices.Clone(members), i, i+1)
+	} else if len(p.Members) > 0 {
+		p.refuse(fmt.Sprintf("--initial-cluster does not have %s, from which the new cluster begins", s.Member))
+	}
+	if s.method == restoreOwn && len(self.PeerURLs) == 0 {
+		p.refuse(fmt.Sprintf("no source has a member list with %s, which a restore needs: "+
+			"give its data directory, even while it runs (--data-dir), or name it first in --initial-cluster", s.Member))
+	}
+
+	if len(p.members()) != 1 || len(members) > 0 {
+		p.Steps = append(p.Steps, ops.Stop("On every other machine of the cluster than that of "+s.Member+
+			", stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir, "etcd"))
+	}
+
+	endpoints, note := p.endpointsOf(listed)
+	ctl := p.Facts.Ctl(endpoints)
+	member := s.id.String()
+	switch check := p.check(ctl, note); s.method {
+	case startAlone:
+		p.startAsUsual(check)
+		p.removeLearners(ctl)
+	case force:
+		p.forceNewCluster(check)
+		p.removeLearners(ctl)
+	default:
+		self.Name = cmp.Or(self.Name, s.Member)
+		p.restoreNewCluster(self, check)
+		member = config.ShellQuote(self.Name) // A restore changes the ID.
+	}
+
+	p.updatePeerURLs(ctl, member, self)
+	p.addOthers(ctl, members)
+}
+
+// endpointsOf returns where the commands reach the survivor, or none for the endpoints that were given,
+// and a sentence if that is a guess.
+func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string, note string) {
+	if m := p.Facts.Member(p.chosen.id); m != nil && m.Status != nil && m.Configured {
+		return nil, ""
+	}
+
+	for _, e := range p.Endpoints {
+		if advertises(survivor, e) {
+			return []string{e}, ""
+		}
+		if !slices.ContainsFunc(p.members(), func(m cluster.ListedMember) bool { return advertises(m, e) }) {
+			endpoints = append(endpoints, e)
+		}
+	}
+
+	name := p.chosen.Member
+	switch {
+	case len(survivor.ClientURLs) == 0:
+		return nil, " One of the endpoints in the commands must lead to " + name + "."
+	case len(endpoints) == 0 || p.chosen.Kind == RunningMember:
+		return survivor.ClientURLs, " If " + name + " has a new client address, replace the old one in all commands."
+	}
+	return endpoints, fmt.Sprintf(" The commands use the new endpoints that you gave, of which one must lead to %s. Its old address is %s.",
+		name, strings.Join(survivor.ClientURLs, ","))
+}
+
+// check returns the step that shows the data of the new cluster.
+func (p *planner) check(ctl, note string) ops.ManualStep {
+	text := "Check that the data is there"
+	if revision := p.chosen.Revision; revision != nil {
+		text += fmt.Sprintf(": the revision must be at least %d", *revision)
+	}
+	if !p.losesNothing() {
+		text += ". Then restart programs that watch keys, such as those of Kubernetes, because they may have seen later revisions"
+	}
+
+	return ops.ManualStep{
+		Text:     text + "." + note,
+		Commands: []string{ctl + ` get "" --prefix --keys-only --limit=20`, ctl + ` get "" --prefix --count-only -w fields`},
+	}
+}
+
+// removeLearners makes room for the members that join, because etcd allows one learner by default. With
+// --force-new-cluster, only etcd 3.4 and early releases of 3.5 keep learners.
+func (p *planner) removeLearners(ctl string) {
+	for _, m := range p.members() {
+		if m.IsLearner && m.ID != p.chosen.id {
+			p.step("Remove the learner "+cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())+" if the list still has it.",
+				fmt.Sprintf("if %[1]s member list | grep %[2]s; then %[1]s member remove %[2]s; fi", ctl, m.ID))
+		}
+	}
+}
+
+func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
+	update := fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, member, peerURLs(self))
+	switch {
+	case len(self.PeerURLs) == 0:
+	case len(p.Members) == 0:
+		p.step("If members have new peer addresses, replace the old ones in this command and the next, "+
+			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
+	case p.chosen.method != restoreOwn: // A restore has set them.
+		p.step("Give "+p.chosen.Member+" its peer address.", update)
+	}
+}
+
+// addOthers adds the other voting members one after the other, with empty data directories.
+func (p *planner) addOthers(ctl string, members []backup.Member) {
+	if len(p.members())+len(p.Members) == 0 {
+		p.step("Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
+			ctl+" member add NAME --peer-urls=URL --promote")
+	}
+
+	for _, m := range members {
+		p.step("Add "+cluster.SafeLabel(m.Name)+" again. While the command waits, start the member on its old machine or a new one, "+
+			"with the flags that the command prints.",
+			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, config.ShellQuote(m.Name), peerURLs(m)))
+	}
+}
+
+func peerURLs(m backup.Member) string { return config.ShellQuote(strings.Join(m.PeerURLs, ",")) }

@@ -1,0 +1,266 @@
+package remedy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// run is a remedy of this process, from the decision to its end.
+type run struct {
+	state    *clusterState
+	proposal Proposal
+	by       string
+	claimed  time.Time
+	job      string // its ID, as soon as it has started; the Controller's lock guards it
+
+	// The job's goroutine owns the fields below.
+	wanted        bool               // it was decided again under the lock
+	before, after map[string]float64 // see measure
+}
+
+// Errors of Approve.
+var (
+	ErrNotProposed = errors.New("the policy proposes nothing for this cluster now")
+	ErrOnlyPlans   = errors.New("the policy may only plan: use its command, or change its mode (remediation)")
+	errBusy        = errors.New("a remedy for this cluster is running")
+)
+
+// unwantedError means that a remedy is not necessary or not allowed now. Nothing was changed.
+type unwantedError struct{ error }
+
+// retryPause is the pause after an attempt that could not begin. Without it, a lasting cause would
+// make us take the lock in every round.
+const retryPause = time.Minute
+
+// Approve carries out what a policy proposes, on behalf of a user. It decides from a new
+// observation first, so that no job is started that cannot run.
+func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (ops.Job, error) {
+	proposals := ctrl.Report(name).Proposals
+	i := slices.IndexFunc(proposals, func(p Proposal) bool { return p.Policy.Name == policy })
+	if i < 0 {
+		return ops.Job{}, ErrNotProposed
+	}
+	p := proposals[i]
+	if !p.Policy.Acts() {
+		return ops.Job{}, ErrOnlyPlans
+	}
+
+	logins := ctrl.logins()
+	i = slices.IndexFunc(logins, func(c config.Cluster) bool { return c.Name == name })
+	ctrl.mu.Lock()
+	c := ctrl.clusters[name]
+	ctrl.mu.Unlock()
+	if i < 0 || c == nil {
+		return ops.Job{}, ops.ErrNoOperations
+	}
+
+	if _, err := ctrl.confirm(ctx, &p, ctrl.read(ctx, logins[i], c)); err != nil {
+		return ops.Job{}, fmt.Errorf("not now: %w", err)
+	}
+
+	ctrl.mu.Lock()
+	if c.running != nil {
+		ctrl.mu.Unlock()
+		return ops.Job{}, errBusy
+	}
+	r := c.claim(&p, by)
+	ctrl.mu.Unlock()
+	return ctrl.start(context.WithoutCancel(ctx), logins[i], r)
+}
+
+// claim makes a proposal the remedy that is running on the cluster. The caller holds the lock of
+// the Controller.
+func (c *clusterState) claim(p *Proposal, by string) *run {
+	c.running = &run{state: c, proposal: *p, by: by, claimed: time.Now()}
+	return c.running
+}
+
+// start plans the remedy with the login for operations, and starts its job.
+func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run) (ops.Job, error) {
+	o := ops.Remedy{
+		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.by,
+		Wanted: func(ctx context.Context, past []ops.Attempt) error {
+			view, err := ctrl.confirm(ctx, &r.proposal, Record{Record: ops.Record{Attempts: past}, Read: true})
+			r.wanted, r.before = err == nil, measure(&view)
+			return err
+		},
+		Helped: func(ctx context.Context) (err error) {
+			r.after, err = ctrl.helped(ctx, &r.proposal)
+			return err
+		},
+	}
+
+	job, err := ctrl.Jobs.Plan(ctx, login, r.by, o)
+	if err == nil {
+		job, err = ctrl.Jobs.StartThen(login, job.ID, r.by, func(err error) { ctrl.ended(ctx, login, r, err) })
+	}
+	if err != nil {
+		ctrl.ended(ctx, login, r, err)
+		return job, err
+	}
+
+	ctrl.mu.Lock()
+	r.job = job.ID
+	ctrl.mu.Unlock()
+	background.Wake(ctrl.changed) // A reload may have forbidden it before it had a job to stop.
+	return job, nil
+}
+
+// confirm decides about a proposal again, with the settings of now and from a new View, which it
+// returns.
+func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record) (fleet.View, error) {
+	view, err := fleet.AwaitView(ctx, ctrl.View, p.Cluster)
+	if err != nil {
+		return view, err
+	}
+
+	ctrl.mu.Lock()
+	s := ctrl.settings
+	ctrl.mu.Unlock()
+	policy, ok := s.acting(p.Cluster, view.Labels, p.Policy.Name)
+	if !ok || policy.Action != p.Policy.Action {
+		return view, unwantedError{errors.New("the policy was switched off or changed")}
+	}
+
+	again, proposed := Decide(Case{View: view, Policy: policy, Since: p.Since, Now: time.Now(), Record: record, Settings: s})
+	_, holds := evaluate(&view, policy)
+	switch {
+	case !holds.OK:
+		return view, unwantedError{errors.New("the conditions of the policy cannot be measured now")}
+	case !proposed:
+		return view, unwantedError{errors.New("the problem is over")}
+	case len(again.Held) > 0:
+		return view, unwantedError{errors.New(strings.Join(again.Held, "; "))}
+	}
+	return view, nil
+}
+
+// acting returns the policy of that name, if it may change the cluster.
+func (s *Settings) acting(cluster string, labels map[string]string, name string) (config.Policy, bool) {
+	for _, p := range s.For(cluster, labels) {
+		if p.Name == name {
+			return p, p.Acts()
+		}
+	}
+	return config.Policy{}, false
+}
+
+// helped returns the figures afterwards, and an error if the problem is still there.
+func (ctrl *Controller) helped(ctx context.Context, p *Proposal) (map[string]float64, error) {
+	view, err := fleet.AwaitView(context.WithoutCancel(ctx), ctrl.View, p.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	return measure(&view), resolved(&view, p.Policy)
+}
+
+// resolved returns an error unless the problem of a policy is known to be gone.
+func resolved(view *fleet.View, p config.Policy) error {
+	after, holds := evaluate(view, p)
+	switch {
+	case cluster.IsTrue(holds) || cluster.IsFalse(view.Verdict.HasQuorum):
+		return fmt.Errorf("the problem remains after all steps: %s", view.Health.Summary())
+	case !view.Verdict.HasQuorum.OK:
+		return fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
+	case !holds.OK:
+		return fmt.Errorf("it is unknown whether the steps helped: %v", after)
+	}
+	return nil
+}
+
+// ended reports how a remedy has ended, and lets the next one begin.
+func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run, err error) {
+	if r.wanted && r.after == nil {
+		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // Otherwise, they stay unknown.
+			r.after = measure(&view)
+		}
+	}
+	ctrl.read(ctx, login, r.state) // The next decision must know of this remedy.
+
+	now := time.Now()
+	ctrl.mu.Lock()
+	report := r.conclude(err, now, ctrl.settings.Interval)
+	ctrl.mu.Unlock()
+	background.Wake(ctrl.changed)
+
+	if !report {
+		ctrl.Logger.Info("remedy not begun", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
+		return
+	}
+	event, change := r.outcome(ops.FailureOf(err), now)
+	ctrl.Audit(change)
+	ctrl.Events.Add(event)
+}
+
+// conclude tells the tracker and the counters about the end of a remedy, and returns whether there
+// is an outcome to report. The caller holds the lock of the Controller.
+func (r *run) conclude(err error, now time.Time, interval time.Duration) (report bool) {
+	c, policy := r.state, r.proposal.Policy.Name
+	c.running = nil
+	if err == nil {
+		c.counts[Result{policy, Helped}]++
+		return true
+	}
+
+	failure := ops.FailureOf(err)
+	_, locked := errors.AsType[ops.Locked](err)
+	_, refused := errors.AsType[ops.Refused](err)
+	_, unwanted := errors.AsType[unwantedError](err)
+	stopping := errors.Is(err, context.Canceled) || errors.Is(err, ops.ErrStopping)
+
+	switch {
+	case r.wanted: // The cooldown follows, unless the attempt could not even be recorded.
+		if !c.record.has(policy, r.claimed) {
+			c.tracker.Postpone(policy, failure, now.Add(retryPause))
+		}
+	case locked || unwanted || stopping:
+		// Two processes that take the lock at the same moment both withdraw, so they must not
+		// return together.
+		c.tracker.Postpone(policy, failure, now.Add(rand.N(max(interval, time.Second))))
+		return false
+	case refused:
+		c.tracker.Postpone(policy, failure, now.Add(retryPause))
+		return false
+	default:
+		c.tracker.Postpone(policy, failure, now.Add(retryPause))
+	}
+
+	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimed, Ended: now, Failure: failure, By: r.by})
+	if !r.wanted && r.proposal.Failure == failure {
+		return false // It has been reported, and nothing was changed.
+	}
+	c.counts[Result{policy, Failed}]++
+	return true
+}
+
+// stopForbidden ends the running remedies whose policies may no longer act, after their current
+// steps.
+func (ctrl *Controller) stopForbidden(s Settings) {
+	logins := ctrl.logins()
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+
+	for name, c := range ctrl.clusters {
+		if c.running == nil || c.running.job == "" {
+			continue
+		}
+		allows := func(login config.Cluster) bool {
+			_, acts := s.acting(name, login.Labels, c.running.proposal.Policy.Name)
+			return login.Name == name && acts
+		}
+		if !slices.ContainsFunc(logins, allows) {
+			ctrl.Jobs.Cancel(c.running.job)
+		}
+	}
+}

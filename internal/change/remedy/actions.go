@@ -1,0 +1,126 @@
+package remedy
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// noMember is returned if a problem does not exist, whatever the figures are.
+const noMember = cluster.ID(0)
+
+// allMembers is returned if a problem concerns the whole cluster.
+const allMembers = ^cluster.ID(0)
+
+// problems has the function for each of config.Triggers. It returns the member that the
+// action is for, noMember, or allMembers.
+var problems = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
+	"nospace":       func(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(f.NoSpace()) },
+	"fragmentation": unlessNoSpace,
+	"database":      unlessNoSpace,
+	"slow_leader":   fastestFollower,
+	"learner": func(view *fleet.View, f *ops.Facts) cluster.ID {
+		for i := range view.Verdict.Members {
+			m := &view.Verdict.Members[i]
+			if m.Learner && cluster.IsTrue(m.Up) && m.Lag.OK && allowed(ops.Promote{Member: m.ID.String()}, f) {
+				return m.ID
+			}
+		}
+		return noMember
+	},
+}
+
+func allowed(o ops.Operation, f *ops.Facts) bool {
+	p := o.Plan(*f)
+	return p.Allowed()
+}
+
+func allMembersIf(exists bool) cluster.ID {
+	if exists {
+		return allMembers
+	}
+	return noMember
+}
+
+// unlessNoSpace leaves a full database to the trigger nospace, whose action does more. Otherwise, a less
+// urgent remedy would begin the pause before it.
+func unlessNoSpace(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(!f.NoSpace()) }
+
+// minSpeedup is how many times faster the disk of a follower must be than that of the
+// leader. Moving the leadership delays writes, so it must be worthwhile.
+const minSpeedup = 4
+
+// fastestFollower returns the healthy follower with the fastest disk, if it is much faster than that
+// of the leader.
+func fastestFollower(view *fleet.View, _ *ops.Facts) cluster.ID {
+	leader, best := view.Verdict.Leader.Leader, noMember
+	slow, measured := view.Disks[leader].WALFsync.Get()
+	if !measured {
+		return noMember
+	}
+
+	fastest := 0.0
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		disk, known := view.Disks[m.ID].WALFsync.Get()
+		if m.ID == leader || !known || disk > slow/minSpeedup || best != noMember && disk >= fastest {
+			continue
+		}
+		if ops.CanLead(m) {
+			best, fastest = m.ID, disk
+		}
+	}
+	return best
+}
+
+// action implements an action of a policy.
+type action struct {
+	operation func(d config.Defragment, member cluster.ID) ops.Operation
+	// subcommand is the command of ctl. The ID of the member follows, if the action is for one.
+	subcommand string
+	// irreversible is true if the action cannot be undone, so that it needs a backup to run unattended.
+	irreversible bool
+	// defragments is true if the action is subject to [cluster.DefragmentationRisk].
+	defragments bool
+	// compacts is true if the action may discard the history of keys.
+	compacts bool
+}
+
+// actions has all that config.Triggers name.
+var actions = map[string]action{
+	"repair_nospace": {
+		operation:  func(config.Defragment, cluster.ID) ops.Operation { return ops.RepairNoSpace{} },
+		subcommand: "repair nospace", irreversible: true, defragments: true, compacts: true,
+	},
+	"defragment": {
+		operation:  func(d config.Defragment, _ cluster.ID) ops.Operation { return ops.Defragment{Defragment: d} },
+		subcommand: "defrag", irreversible: true, defragments: true,
+	},
+	"compact": {
+		operation:  func(config.Defragment, cluster.ID) ops.Operation { return ops.CompactHistory{Keep: ops.KeepRevisions} },
+		subcommand: "compaction", irreversible: true, compacts: true,
+	},
+	"move_leader": {
+		operation:  func(_ config.Defragment, to cluster.ID) ops.Operation { return ops.HandOver{To: to.String()} },
+		subcommand: "move-leader",
+	},
+	"promote_member": {
+		operation:  func(_ config.Defragment, id cluster.ID) ops.Operation { return ops.Promote{Member: id.String()} },
+		subcommand: "member promote",
+	},
+}
+
+// command returns the command that does the same. etcdctl needs the endpoint of the leader to
+// move the leadership.
+func (a action) command(c *Case, member cluster.ID) string {
+	v := &c.View.Verdict
+	text := "etcd-monitor ctl " + c.flags(v.Cluster) + " " + a.subcommand
+	if member != allMembers {
+		text += " " + member.String()
+	}
+	if leader := c.View.Endpoints[v.Leader.Leader]; a.subcommand == "move-leader" && leader != "" {
+		text += " --endpoints=" + config.ShellQuote(cluster.SafeEndpoint(leader))
+	}
+	return text
+}

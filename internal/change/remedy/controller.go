@@ -1,0 +1,256 @@
+package remedy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// Options of a Controller.
+type Options struct {
+	Logger *slog.Logger
+	Views  func() []fleet.View // the clusters as of their last rounds
+	Events *store.Events       // receives the events; may be nil
+
+	// The other ones are for clusters with a login for operations. View observes a cluster now.
+	View     func(ctx context.Context, cluster string) (fleet.View, error)
+	Clusters func() []config.Cluster
+	Jobs     *ops.Jobs
+	Audit    func(store.Change)
+}
+
+// Controller applies the policies to the clusters. It is safe for concurrent use.
+type Controller struct {
+	Options
+
+	changed chan struct{}  // receives a value when there is a reason to decide again at once
+	work    sync.WaitGroup // readings of records, and remedies that are being started
+
+	mu       sync.Mutex // guards the fields below, and everything in a clusterState
+	settings Settings
+	clusters map[string]*clusterState // by name
+}
+
+// clusterState is the state of one cluster.
+type clusterState struct {
+	tracker Tracker
+	report  Report
+
+	record  Record
+	readAt  time.Time // when the reading that gave record began
+	reading bool
+
+	running *run           // the remedy of this process, if there is one
+	counts  map[Result]int // remedies of this process
+}
+
+// Result is one result of the remedies of a policy.
+type Result struct{ Policy, Result string }
+
+// New returns a Controller without policies.
+func New(o Options) *Controller {
+	return &Controller{Options: o, changed: make(chan struct{}, 1), clusters: map[string]*clusterState{}}
+}
+
+// Follow replaces the settings.
+func (ctrl *Controller) Follow(s Settings) {
+	ctrl.mu.Lock()
+	ctrl.settings = s
+	ctrl.mu.Unlock()
+	background.Wake(ctrl.changed)
+}
+
+// Report returns the state of remediation on a cluster. It is zero if remediation is off.
+func (ctrl *Controller) Report(cluster string) Report {
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+	if c := ctrl.clusters[cluster]; c != nil {
+		return c.report
+	}
+	return Report{}
+}
+
+// Each calls visit with the state of every cluster, and with the number of remedies that this
+// process has carried out there. visit must not call the Controller.
+func (ctrl *Controller) Each(visit func(*Report, map[Result]int)) {
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(ctrl.clusters)) {
+		visit(&ctrl.clusters[name].report, ctrl.clusters[name].counts)
+	}
+}
+
+// Run decides about the clusters until ctx ends. It does nothing as long as remediation is off.
+func (ctrl *Controller) Run(ctx context.Context) {
+	defer ctrl.work.Wait()
+	for {
+		ctrl.mu.Lock()
+		s := ctrl.settings
+		ctrl.mu.Unlock()
+
+		var views []fleet.View
+		began := time.Now()
+		if s.Enabled {
+			views = ctrl.Views()
+		}
+		ctrl.stopForbidden(s)
+		ctrl.decide(views, s, time.Now())
+		ctrl.advance(ctx, s, time.Now())
+
+		var next <-chan time.Time
+		if s.Enabled {
+			next = time.After(time.Until(ctrl.nextDecision(began.Add(s.Interval))))
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-ctrl.changed:
+		case <-next:
+		}
+	}
+}
+
+// nextDecision returns when time first ends the blockers of a remedy, or latest if that is
+// earlier. Processes that have withdrawn from the lock together thus return one after the other.
+func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+	for _, c := range ctrl.clusters {
+		for i := range c.report.Proposals {
+			if p := &c.report.Proposals[i]; p.Policy.Acts() && !p.Until.IsZero() && p.Until.Before(latest) {
+				latest = p.Until
+			}
+		}
+	}
+	return latest
+}
+
+// decide makes the reports about these clusters, and forgets all others.
+func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
+	var events []store.Event
+	hasLogin := map[string]bool{}
+	for _, login := range ctrl.logins() {
+		hasLogin[login.Name] = true
+	}
+
+	ctrl.mu.Lock()
+	current := map[string]*clusterState{}
+	for i := range views {
+		name := views[i].Verdict.Cluster
+		c := ctrl.clusters[name]
+		if c == nil {
+			c = &clusterState{counts: map[Result]int{}}
+		}
+		current[name] = c
+
+		if !hasLogin[name] { // A reload may have removed it, and nothing would renew the record.
+			c.record, c.readAt = Record{}, time.Time{}
+		}
+
+		record, before := c.record, c.report
+		record.noLogin = !hasLogin[name]
+		record.Busy = c.running != nil || ctrl.Jobs != nil && ctrl.Jobs.Busy(name)
+		c.report = c.tracker.Next(&views[i], record, s, now)
+		events = append(events, newEvents(&before, &c.report, now)...)
+	}
+
+	for name, c := range ctrl.clusters {
+		if current[name] == nil && c.running != nil { // Its remedy must still be stopped.
+			current[name], c.report = c, Report{Cluster: name}
+		}
+	}
+	ctrl.clusters = current
+	ctrl.mu.Unlock()
+
+	for _, e := range events {
+		ctrl.publish(e)
+	}
+}
+
+// advance starts the remedies that are due, and reads the records that are outdated.
+func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) {
+	logins := ctrl.logins()
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+
+	for _, login := range logins {
+		c := ctrl.clusters[login.Name]
+		if c == nil || !s.Enabled {
+			continue
+		}
+
+		if p, due := c.report.Due(); due && c.running == nil {
+			r := c.claim(&p, "policy "+p.Policy.Name)
+			ctrl.work.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // It reports its errors itself.
+		}
+		if !c.reading && now.Sub(c.readAt) >= c.recordAge(s.Interval) {
+			c.reading = true
+			ctrl.work.Go(func() { ctrl.readInBackground(ctx, login, c) })
+		}
+	}
+}
+
+// logins returns the clusters that have a login for operations.
+func (ctrl *Controller) logins() []config.Cluster {
+	if ctrl.Clusters == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(ctrl.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
+}
+
+// idleRecordAge is how often the record of a cluster is read while nothing depends on it. Each
+// reading is a login and two raft entries.
+const idleRecordAge = time.Minute
+
+// recordAge returns the age from which the record is read again.
+func (c *clusterState) recordAge(interval time.Duration) time.Duration {
+	if c.tracker.active() || len(c.record.Holders) > 0 {
+		return interval / 2 // in every round, although rounds are not exactly an interval apart
+	}
+	return idleRecordAge
+}
+
+func (ctrl *Controller) readInBackground(ctx context.Context, login config.Cluster, c *clusterState) {
+	ctrl.read(ctx, login, c)
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+	c.reading = false
+}
+
+// read reads the record of a cluster, and returns the newest one that is known.
+func (ctrl *Controller) read(ctx context.Context, login config.Cluster, c *clusterState) Record {
+	began := time.Now()
+	found, err := ctrl.Jobs.Record(ctx, login)
+
+	ctrl.mu.Lock()
+	defer ctrl.mu.Unlock()
+	if began.Before(c.readAt) || errors.Is(ctx.Err(), context.Canceled) {
+		return Record{Record: found, Read: err == nil, Err: err}
+	}
+
+	before := c.record
+	c.readAt, c.record.Err = began, err
+	if err == nil {
+		c.record = Record{Record: found, Read: true}
+	}
+	if err != nil && before.Err == nil {
+		ctrl.Logger.Warn("last remedies and lock could not be read", "cluster", login.Name, "err", err)
+	}
+	if !reflect.DeepEqual(before.Record, c.record.Record) || before.Read != c.record.Read || fmt.Sprint(before.Err) != fmt.Sprint(err) {
+		background.Wake(ctrl.changed)
+	}
+	return c.record
+}

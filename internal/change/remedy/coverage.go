@@ -1,0 +1,195 @@
+package remedy
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// Coverage says on how much of the history a Replay has tested a policy.
+type Coverage struct {
+	Policy    config.Policy
+	Proposals int
+	Tested    time.Duration // 0 if the policy could not be tested at all
+	Untested  []Untested
+	// Idle is for how long the conditions were fulfilled, but the action had nothing to do.
+	Idle time.Duration
+}
+
+// Untested is a part of the history that does not show what a policy would have done.
+type Untested struct {
+	Why    string
+	Length time.Duration
+}
+
+// coverageTracker collects the Coverage of a policy.
+type coverageTracker struct {
+	Coverage
+
+	// The current stretch of points at which it is known whether the conditions hold.
+	first, last time.Time
+	length      time.Duration
+}
+
+// Coverage returns how much of the history so far each policy that applies was tested on.
+func (r *Replay) Coverage() []Coverage {
+	var list []Coverage
+	for _, policy := range r.For(r.Now.Verdict.Cluster, r.Now.Labels) {
+		c := *r.coveredOf(policy)
+		c.Untested = slices.Clone(c.Untested)
+		c.endStretch()
+		list = append(list, c.Coverage)
+	}
+	return list
+}
+
+func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
+	if r.covered == nil {
+		r.covered = map[string]*coverageTracker{}
+	}
+	if r.covered[policy.Trigger] == nil { // Only one policy applies for each trigger.
+		r.covered[policy.Trigger] = &coverageTracker{Coverage: Coverage{Policy: policy}}
+	}
+	return r.covered[policy.Trigger]
+}
+
+// cover notes what a point, which stands for that length of time, shows about each policy.
+func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
+	at := view.Verdict.Start
+	for _, policy := range report.Policies {
+		c := r.coveredOf(policy)
+		proposal := slices.IndexFunc(report.Proposals, func(p Proposal) bool { return p.Policy.Trigger == policy.Trigger })
+		if proposal >= 0 && report.Proposals[proposal].New {
+			c.Proposals++
+		}
+
+		_, holds := evaluate(view, policy)
+		if why := r.untestable(view, policy, holds); why != "" {
+			c.skip(why, length)
+			continue
+		}
+
+		if at.Sub(c.last) > r.gap() {
+			c.endStretch()
+			c.first = at
+		}
+		c.last, c.length = at, c.length+length
+
+		since := r.tracker.policies[policy.Name].first
+		if proposal < 0 && cluster.IsTrue(holds) && at.Sub(since) >= policy.When.For {
+			c.Idle += length
+		}
+	}
+}
+
+// endStretch counts the current stretch as tested if a proposal could have been made within it.
+func (c *coverageTracker) endStretch() {
+	switch {
+	case c.length == 0:
+	case c.last.Sub(c.first) >= c.Policy.When.For:
+		c.Tested += c.length
+	default:
+		c.skip("the history is too short, or has too many gaps, for conditions that must hold for "+config.FormatDuration(c.Policy.When.For), c.length)
+	}
+	c.length = 0
+}
+
+func (c *coverageTracker) skip(why string, length time.Duration) {
+	if i := slices.IndexFunc(c.Untested, func(u Untested) bool { return u.Why == why }); i >= 0 {
+		c.Untested[i].Length += length
+		return
+	}
+	c.Untested = append(c.Untested, Untested{why, length})
+}
+
+// untestable returns why a point does not show whether the conditions of a policy held, or "".
+func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
+	switch {
+	case r.Step > p.When.For:
+		return fmt.Sprintf("the history has one point in %s, which is too coarse for conditions that must hold for %s",
+			config.FormatDuration(r.Step), config.FormatDuration(p.When.For))
+	case cluster.IsTrue(holds):
+		return ""
+	case !view.Verdict.Up:
+		return "the cluster did not answer then"
+	}
+
+	// A view cannot express that these are unknown: it looks as if there were no problem.
+	if why := r.unrecorded(view, p.Trigger); why != "" {
+		return why
+	}
+	if holds.OK {
+		return ""
+	}
+
+	figures, _ := evaluate(view, p)
+	for _, f := range figures {
+		if why := r.unmeasured(view, f.Comparison); why != "" {
+			return why
+		}
+	}
+	return "a member did not answer then, or the history lacks its figures"
+}
+
+// unrecorded returns what the history lacks to show the problem of a trigger, or "".
+func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
+	const noEvents = "the history has no events of that time, so "
+
+	switch {
+	case trigger == "nospace" && r.next == 0:
+		return noEvents + "alarms are unknown"
+	case trigger == "learner" && r.next == 0:
+		return noEvents + "it is unknown which members were learners"
+	case trigger == "learner" && len(r.Now.Verdict.Members) == 0:
+		return "the cluster does not answer now, so it is unknown which members are learners"
+	case trigger != "slow_leader":
+		return ""
+	}
+
+	if why := r.withoutFsync(view); why != "" {
+		return why
+	}
+	if len(view.Disks) == 1 && len(view.Verdict.Members) > 1 {
+		return "the history has no WAL fsync durations of the followers"
+	}
+	return ""
+}
+
+// withoutFsync returns why the duration of the leader's fsyncs is unknown, or "".
+func (r *Replay) withoutFsync(view *fleet.View) string {
+	leader := view.Verdict.Leader.Leader
+	switch {
+	case len(view.Disks) == 0:
+		return "the history has no WAL fsync durations"
+	case leader == noMember:
+		return "the history has no event that names the leader of that time"
+	case !view.Disks[leader].WALFsync.OK:
+		return "the history has no WAL fsync durations of the leader"
+	}
+	return ""
+}
+
+// unmeasured returns why the figure of a comparison is unknown although the members answered, or "".
+func (r *Replay) unmeasured(view *fleet.View, c config.Comparison) string {
+	if !c.OfQuota() {
+		return r.withoutFsync(view)
+	}
+
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		switch quota, known := view.Quotas[m.ID]; {
+		case !known && len(r.Now.Verdict.Members) == 0:
+			return "the quotas are unknown, because the cluster does not answer now; set db_quota_bytes"
+		case !known:
+			return "the quota of " + m.Label + " is unknown, because that member does not report it now; set db_quota_bytes"
+		case math.IsInf(quota.Bytes, 1):
+			return m.Label + " has no quota"
+		}
+	}
+	return ""
+}

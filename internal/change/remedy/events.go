@@ -1,0 +1,113 @@
+package remedy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// newEvents returns the events for what is new in a report.
+func newEvents(before, r *Report, now time.Time) []store.Event {
+	var list []store.Event
+	for _, p := range r.Proposals {
+		if p.New {
+			list = append(list, p.event())
+		}
+	}
+
+	for _, holder := range r.LeftBehind {
+		if slices.Contains(before.LeftBehind, holder) {
+			continue
+		}
+		list = append(list, store.Event{
+			Time: now.UTC(), Type: store.LockLeftBehind, Severity: store.Warning, Cluster: r.Cluster,
+			Message: fmt.Sprintf("No operation or remedy can start, because the lock is held by %s. If that has crashed, release the lock with `%s`",
+				holder, r.Unlock),
+			Data: map[string]any{"lock": holder.ID, "command": r.Unlock},
+		})
+	}
+	return list
+}
+
+// publish logs an event, and adds it to the others.
+func (ctrl *Controller) publish(e store.Event) {
+	if e.Type == store.RemedyProposed {
+		ctrl.Logger.Info("remedy proposed",
+			"cluster", e.Cluster, "policy", e.Data["policy"], "action", e.Data["action"], "held_back_by", e.Data["held_back_by"])
+	}
+	if e.Type == store.LockLeftBehind {
+		ctrl.Logger.Warn("lock of an operation was left behind", "cluster", e.Cluster, "command", e.Data["command"])
+	}
+	ctrl.Events.Add(e)
+}
+
+// event returns the event with which the proposal begins.
+func (p *Proposal) event() store.Event {
+	message := p.Summary()
+	if len(p.Held) > 0 {
+		message += ". Not now: " + strings.Join(p.Held, "; ")
+	}
+	return store.Event{
+		Time: p.Plan.Time, Type: store.RemedyProposed, Severity: store.Info, Cluster: p.Cluster, Message: message,
+		Data: map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "command": p.Command, "held_back_by": p.Held, "unchecked": p.Unchecked},
+	}
+}
+
+// reasons are those of triggers that need no figure.
+var reasons = map[string]string{"nospace": "the alarm NOSPACE is active", "learner": "a learner has caught up"}
+
+// Summary describes the proposal in one line.
+func (p *Proposal) Summary() string {
+	var why []string
+	if reason := reasons[p.Policy.Trigger]; reason != "" {
+		why = append(why, reason)
+	}
+	for _, f := range p.Figures {
+		why = append(why, f.String())
+	}
+
+	text := "Policy " + p.Policy.Name + " would " + strings.ReplaceAll(p.Policy.Action, "_", " ")
+	if len(why) > 0 {
+		text += ", because " + strings.Join(why, " and ")
+	}
+	return text
+}
+
+// outcome returns the event and the entry of the audit log for a remedy that has ended. failure is
+// "" if it has helped.
+func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change) {
+	p := &r.proposal
+	e := store.Event{
+		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
+		Message: "Policy " + p.Policy.Name + " has helped: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
+		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.by, "before": r.before, "after": r.after},
+	}
+	c := store.Change{
+		Time: e.Time, User: r.by, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
+		Reason: "before: " + formatFigures(r.before) + "; after: " + formatFigures(r.after),
+	}
+
+	if failure != "" {
+		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" has failed: "+failure
+		e.Data["command"] = p.Command // It completes the rest.
+		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
+	}
+	return e, c
+}
+
+// formatFigures formats figures by their names.
+func formatFigures(values map[string]float64) string {
+	if len(values) == 0 {
+		return "unknown"
+	}
+
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		parts = append(parts, fmt.Sprintf("%s %.3g", name, values[name]))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,195 @@
+package remedy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// minLeaderAge is how long the leadership must not have changed.
+const minLeaderAge = 5 * time.Minute
+
+// firstTerm is the raft term of the first leader that a cluster elects.
+const firstTerm = 2
+
+// blocker is one reason why a remedy must not be carried out now.
+type blocker struct {
+	why   string
+	until time.Time // zero if time alone does not end it
+}
+
+// guards returns why nothing must be done to the cluster in its present state. No policy can
+// loosen them. What package ops refuses is not done either: among others, that is every change
+// without a confirmed member list.
+func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
+	var list []blocker
+	block := func(why string) {
+		if why != "" {
+			list = append(list, blocker{why: why})
+		}
+	}
+
+	for _, refusal := range plan.Refusals {
+		block(refusal)
+	}
+	if troubles := f.Troubles(); len(troubles) > 0 { // also while members are being added
+		block("not every member is healthy: " + troubles[0])
+	}
+	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
+		block("the cluster cannot lose a member")
+	}
+	list = append(list, election(c)...)
+	block(upgrading(c.View.Verdict.Members))
+	block(backingUp(f))
+	if why := defragmenting(f); !slices.Contains(plan.Refusals, why) {
+		block(why)
+	}
+	if dataDiffer(c, f) {
+		block("the members have different data")
+	}
+
+	if a.compacts {
+		list = append(list, wentBack(f)...)
+	}
+	if a.defragments {
+		block(defragmentationRisk(c.View.Verdict.Members))
+	}
+	if a.irreversible {
+		block(missingBackup(c))
+	}
+	return list
+}
+
+// dataDiffer reports whether the hashes or the revisions of the members show different data.
+func dataDiffer(c *Case, f *ops.Facts) bool {
+	ofMember := func(finding cluster.RevisionFinding) bool { return finding.Member != 0 }
+	return c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) || slices.ContainsFunc(f.Findings, ofMember)
+}
+
+// wentBack returns a blocker if the revision of the cluster went back. Somebody may still need the
+// history to find out what was lost.
+func wentBack(f *ops.Facts) []blocker {
+	for _, finding := range f.Findings {
+		if finding.Member == 0 {
+			return []blocker{{why: "the revision of the cluster went back, and a compaction cannot be undone", until: finding.Until()}}
+		}
+	}
+	return nil
+}
+
+// election returns a blocker if the leader has changed recently, or may have. etcd does not
+// report since when a member leads, so a process that has just started must wait.
+func election(c *Case) []blocker {
+	track := c.View.Track
+	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < minLeaderAge {
+		return []blocker{{why: "the leader changed less than " + minLeaderAge.String() + " ago", until: since.Add(minLeaderAge)}}
+	}
+
+	neverChanged := c.View.Verdict.Leader.Term <= firstTerm
+	if seen, ok := track.FirstLeader.Get(); ok && !neverChanged && c.Now.Sub(seen) < minLeaderAge {
+		why := "the cluster has been monitored for less than " + minLeaderAge.String() + ", and its leader may have changed just before"
+		return []blocker{{why: why, until: seen.Add(minLeaderAge)}}
+	}
+	return nil
+}
+
+// unchecked returns the guards that could not be checked, and that do not hold a remedy back
+// because most clusters would then never get one.
+func unchecked(c *Case) []string {
+	var list []string
+	switch hash := c.View.Hash; {
+	case hash == nil:
+		list = append(list, "whether the members have the same data, because they were not compared (--collector.hash)")
+	case !hash.Mismatch.OK:
+		list = append(list, "whether the members have the same data, because the last comparison was incomplete")
+	}
+
+	silent := func(m cluster.Member) bool { return m.Status != nil && !m.Status.DowngradeEnabled.OK }
+	if slices.ContainsFunc(c.View.Verdict.Members, silent) {
+		list = append(list, "whether a downgrade is enabled, because etcd before 3.6 does not report it")
+	}
+	return list
+}
+
+// backingUp returns from which member a backup is being taken, or may be; "" if from none.
+func backingUp(f *ops.Facts) string {
+	for _, m := range f.Members {
+		d, read := f.Digests[m.ID]
+		active, counted := d.Value(cluster.DigestActiveSnapshots).Get()
+		switch {
+		case counted && active > 0:
+			return "a backup is being taken from " + m.Label
+		case counted, m.Status == nil: // A member that does not answer is a reason of its own.
+		case !read || d.Truncated: // Complete metrics lack the counter only until the first backup.
+			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
+		}
+	}
+	return ""
+}
+
+// defragmenting returns which member is being defragmented, or "".
+func defragmenting(f *ops.Facts) string {
+	for i := range f.Members {
+		if m := &f.Members[i]; f.Digests[m.ID].Value(cluster.DigestDefragInflight).Or(0) > 0 {
+			return m.Label + " is already being defragmented"
+		}
+	}
+	return ""
+}
+
+// defragmentationRisk returns why the version of a member makes a defragmentation unsafe, or "".
+func defragmentationRisk(members []cluster.Member) string {
+	for _, m := range members {
+		if m.Status == nil {
+			continue
+		}
+		if risk := cluster.DefragmentationRisk(m.Status.Version); risk != "" {
+			return fmt.Sprintf("%s runs etcd %s: %s", m.Label, cmp.Or(cluster.SafeLabel(m.Status.Version), "of an unknown version"), risk)
+		}
+	}
+	return ""
+}
+
+// upgrading returns whether members run different versions, or may be downgraded.
+func upgrading(members []cluster.Member) string {
+	version := ""
+	for i := range members {
+		st := members[i].Status
+		if st == nil {
+			continue
+		}
+		if version != "" && st.Version != version {
+			return "the members run different versions"
+		}
+		if cluster.IsTrue(st.DowngradeEnabled) { // Members before 3.6 do not report it.
+			return "a downgrade is under way"
+		}
+		version = st.Version
+	}
+	return ""
+}
+
+// missingBackup returns why there is no recent backup that passed a test restore, or "".
+func missingBackup(c *Case) string {
+	b := c.View.Backups
+	switch {
+	case b == nil:
+		return "no backups are configured, and this cannot be undone"
+	case !b.OK:
+		return "the backups cannot be read, and this cannot be undone"
+	}
+
+	i := slices.IndexFunc(c.View.Thresholds, func(t config.Threshold) bool { return t.Name == config.ThresholdSnapshotMaxAge })
+	if i < 0 {
+		return "it is unknown how old a backup may be, and this cannot be undone"
+	}
+	if oldest := time.Duration(c.View.Thresholds[i].Value * float64(time.Second)); c.Now.Sub(b.Proven) > oldest {
+		return fmt.Sprintf("no backup of the last %s has passed a test restore, and this cannot be undone", oldest)
+	}
+	return ""
+}

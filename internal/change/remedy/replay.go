@@ -1,0 +1,205 @@
+package remedy
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// HistoryEvents are the types of events that a Replay needs.
+var HistoryEvents = []store.EventType{
+	store.ClusterConnected, store.LeaderChanged, store.AlarmRaised, store.AlarmCleared,
+	store.MemberAdded, store.MemberPromoted, store.MemberRemoved,
+}
+
+// Replay repeats the decisions for the recorded history of a cluster. History has no
+// quotas, versions and thresholds: they are taken from Now. It is assumed that no watchers
+// were behind, that no backups were being taken, and that no remedy was carried out.
+// Backups count as tested from the beginning if they were tested at all.
+type Replay struct {
+	Settings               // with the time between two points as Interval
+	Step     time.Duration // the period that a point sums up
+	Now      fleet.View    // the cluster as it is now
+	Labels   map[cluster.ID]string
+	Events   []store.Event  // of the types HistoryEvents, oldest first, until today
+	Backups  []store.Backup // those that passed a test restore
+
+	// The history so far: its points, the time that they stand for, and the gaps between them.
+	Points int
+	Length time.Duration
+	Gaps   int
+
+	tracker Tracker
+	covered map[string]*coverageTracker // by trigger
+	last    time.Time                   // of the latest point
+	next    int                         // event
+	roles   []store.Event               // those of Events that add, promote or remove a member
+	leader  string
+	since   cluster.Opt[time.Time] // of the leader
+	full    map[string]bool        // members with the alarm NOSPACE
+}
+
+// Next returns the new proposals at the next point of the history.
+func (r *Replay) Next(p store.Point) []Proposal {
+	length := p.At.Sub(r.last)
+	switch {
+	case r.Points == 0:
+		length, r.roles = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
+	case length <= 0: // Two periods that are read one after the other both have the point between them.
+		return nil
+	case length > r.gap():
+		length = r.Interval
+		r.Gaps++
+	}
+	r.Points, r.Length, r.last = r.Points+1, r.Length+length, p.At
+
+	for ; r.next < len(r.Events) && r.happened(&r.Events[r.next], p.At); r.next++ {
+		r.applyEvent(&r.Events[r.next])
+	}
+	view := r.view(p)
+	report := r.tracker.Next(&view, Record{Read: true}, r.Settings, p.At)
+	r.cover(&view, &report, length)
+	return slices.DeleteFunc(report.Proposals, func(p Proposal) bool { return !p.New })
+}
+
+// gap is the longest time between two points that does not interrupt a condition.
+func (r *Replay) gap() time.Duration { return max(maxGap, 2*r.Interval) }
+
+// happened reports whether an event belongs before a point. A point has the time at which its period
+// begins, so the very first one is older than the connection that it was measured with.
+func (r *Replay) happened(e *store.Event, at time.Time) bool {
+	if r.next == 0 && e.Type == store.ClusterConnected {
+		at = at.Add(r.Step)
+	}
+	return !e.Time.After(at)
+}
+
+func changesRole(t store.EventType) bool {
+	return t == store.MemberAdded || t == store.MemberPromoted || t == store.MemberRemoved
+}
+
+// wasLearner reports whether a member was a learner at that time. today is its present role, which
+// is unknown if it is no member any more. Until a member has started, events have its ID as its label.
+func (r *Replay) wasLearner(m *cluster.Member, today cluster.Opt[bool], at time.Time) bool {
+	added := false
+	for i := range r.roles {
+		e := &r.roles[i]
+		switch {
+		case e.Member != m.Label && e.Member != m.ID.String():
+		case !e.Time.After(at):
+			added = e.Type == store.MemberAdded && e.Data["learner"] == true
+		case e.Type == store.MemberPromoted:
+			return true
+		case e.Type == store.MemberRemoved:
+			return added
+		}
+	}
+	return today.Or(added)
+}
+
+// applyEvent updates what the points do not have.
+func (r *Replay) applyEvent(e *store.Event) {
+	switch e.Type {
+	case store.ClusterConnected: // after a restart of etcd-monitor; active alarms follow
+		r.leader, _ = e.Data["leader"].(string)
+		r.since, r.full = cluster.Opt[time.Time]{}, nil
+	case store.LeaderChanged:
+		r.leader, r.since = e.Member, cluster.Known(e.Time)
+	case store.AlarmRaised, store.AlarmCleared:
+		if e.Data["alarm"] != "NOSPACE" {
+			return
+		}
+		if r.full == nil {
+			r.full = map[string]bool{}
+		}
+		r.full[e.Member] = e.Type == store.AlarmRaised
+	}
+}
+
+// view returns the cluster as it was at that time.
+func (r *Replay) view(p store.Point) fleet.View {
+	view := fleet.View{
+		Quotas: r.Now.Quotas, Thresholds: r.Now.Thresholds, Labels: r.Now.Labels, Endpoints: r.Now.Endpoints, Disks: map[cluster.ID]cluster.Disk{},
+		Track: cluster.Track{LeaderSince: r.since}, Backups: r.backups(p.At),
+	}
+
+	v, quorum := &view.Verdict, p.Is(store.Confirmed)
+	v.Cluster, v.Start, v.Up, v.HasQuorum, v.HasLeader = r.Now.Verdict.Cluster, p.At, cluster.IsTrue(p.Is(store.Up)), quorum, quorum
+	v.MembershipStale = cluster.Known(!cluster.IsTrue(quorum))
+
+	voters, serving := 0, 0
+	for _, m := range p.Members {
+		member := r.member(m, p.At)
+		if member.Label == r.leader {
+			v.Leader = cluster.Claim{Leader: m.ID, Term: 1}
+		}
+		if !member.Learner {
+			voters++
+		}
+		if cluster.IsTrue(member.Confirmed) {
+			serving++
+		}
+
+		if fsync, known := m.Values[store.Fsync].Get(); known {
+			view.Disks[m.ID] = cluster.Disk{WALFsync: cluster.Known(float64(fsync) / store.Metrics[store.Fsync].Scale)}
+		}
+		v.Members = append(v.Members, member)
+		v.List = append(v.List, cluster.ListedMember{ID: m.ID, Name: member.Label, IsLearner: member.Learner})
+		quiet := cluster.Digest{At: p.At, Values: []cluster.DigestValue{{Name: cluster.DigestSlowWatchers}}}
+		view.Digests = append(view.Digests, fleet.Digest{Member: member.Label, Digest: quiet})
+	}
+
+	for label, full := range r.full {
+		listed := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Label == label })
+		if full && !listed { // the events do not have the ID, and no policy needs it
+			v.StrayAlarms = []cluster.Alarm{{Member: cluster.NoMember, Type: cluster.NoSpace}}
+		}
+	}
+
+	size := cluster.QuorumSize(voters)
+	v.Voters, v.QuorumSize, v.FailureTolerance = cluster.Known(voters), cluster.Known(size), cluster.Known(serving-size)
+	return view
+}
+
+// member returns a member as it was at that time. Its version is that of today.
+func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
+	m := cluster.Member{
+		ID: p.ID, Label: cmp.Or(r.Labels[p.ID], p.ID.String()), Listed: true, Started: true,
+		Up: p.Is(store.Up), Confirmed: p.Is(store.Confirmed), Lag: cluster.Map(p.Values[store.Lag], func(n int64) uint64 { return uint64(n) }),
+	}
+
+	version, learner := "", cluster.Opt[bool]{}
+	for _, now := range r.Now.Verdict.Members {
+		if now.ID == p.ID {
+			m.Label, learner = now.Label, cluster.Known(now.Learner)
+			if now.Status != nil {
+				version = now.Status.Version
+			}
+		}
+	}
+	m.Learner = r.wasLearner(&m, learner, at)
+
+	if p.Values[store.Size].OK {
+		m.Status = &cluster.Status{
+			MemberID: p.ID, Version: version, DBSize: p.Values[store.Size],
+			DBInUse: p.Values[store.InUse], Revision: cluster.Known[int64](1 << 40),
+		}
+	}
+	m.Alarms = map[string]bool{"NOSPACE": r.full[m.Label]}
+	return m
+}
+
+// backups returns what was known of the backups at that time.
+func (r *Replay) backups(at time.Time) *fleet.Backups {
+	b := &fleet.Backups{OK: true, Proof: true}
+	for _, one := range r.Backups {
+		if !one.Time.After(at) && one.Time.After(b.Proven) {
+			b.Proven = one.Time
+		}
+	}
+	return b
+}

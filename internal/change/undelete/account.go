@@ -1,0 +1,100 @@
+package undelete
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+)
+
+// account returns lists of the missing keys for which the chooser has no entry. A key of a chosen deletion
+// that is not left out for a reason is unavailable, so that none can be forgotten.
+func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
+	handled := map[string]bool{}
+	for _, stage := range c.Stages {
+		for _, e := range stage.Entries {
+			handled[e.Key] = true
+		}
+	}
+	for _, key := range c.LeftOut {
+		handled[key] = true
+	}
+
+	var earlier, later, newer []string
+	p.reachable = map[string]bool{}
+	for _, d := range c.deletions {
+		for _, key := range d.missing {
+			p.reachable[key.name] = p.reachable[key.name] || !d.compacted
+			if handled[key.name] || d.First > c.Span.Last {
+				continue
+			}
+
+			handled[key.name] = true
+			switch {
+			case d.Last < c.Span.First:
+				if r.Backup != nil && d.First > r.backupEnd() && key.lastDeletion == d.First {
+					earlier = append(earlier, key.name)
+				}
+			case key.lastDeletion > c.Span.Last:
+				later = append(later, key.name)
+			case r.Revision != 0 && (!d.undated || r.Revision <= r.backupEnd()):
+				newer = append(newer, key.name)
+			default:
+				p.Unavailable = append(p.Unavailable, key.name)
+			}
+		}
+	}
+
+	for _, key := range p.Unavailable {
+		p.reachable[key], p.NeedsBackup = false, true
+	}
+	return []ops.KeyList{
+		keyList("left_out", "Left out, for the reasons below", c.LeftOut),
+		keyList("deleted_earlier", "Left out, because they were deleted earlier", earlier),
+		keyList("deleted_later", "Left out, because they were created and deleted again later", later),
+		keyList("not_at_revision", fmt.Sprintf("Left out, because they are no part of the state at --rev=%d", r.Revision), newer),
+		keyList("unavailable", "Cannot be brought back from this source, because their values are compacted", p.Unavailable),
+	}
+}
+
+func keyList(name, title string, keys []string) ops.KeyList {
+	list := ops.KeyList{Name: name, Title: title}
+	for _, key := range slices.Sorted(slices.Values(keys)) {
+		list.Keys = append(list.Keys, ops.ShowKey(key))
+	}
+	return list
+}
+
+// Beyond returns how many of the keys that p creates cannot be had from the source of another operation.
+func (p Prepared) Beyond(other Prepared) (n int) {
+	for _, stage := range p.Stages {
+		for _, k := range stage.Keys {
+			if !other.reachable[k.Key] {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// blindSpots returns advice about what compactions hide of the chosen deletions.
+func (c *Choice) blindSpots(r Request) (advice []string) {
+	chosen := c.chosen()
+	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.open > 0 }) {
+		advice = append(advice, "The history does not show when this deletion began. Any keys of the backup that were "+
+			"deleted on purpose before it come back too, and values from the backup lack later changes.")
+	}
+
+	gap, start := r.gap(), r.timelineStart()
+	adjoinsGap := !slices.ContainsFunc(c.deletions, func(d deletion) bool { return gap.Last < d.First && d.First < c.Span.First })
+	switch {
+	case !gap.IsZero() && r.Origin.Foreign == "" && adjoinsGap:
+		advice = append(advice, fmt.Sprintf("Neither the backup nor the cluster has %s. It is unknown how many keys were created "+
+			"and deleted in that time.", gap.describe()))
+	case start == 0 || r.Revision != 0 || len(chosen) == 0:
+	case !c.Search.IsZero() || c.deletions[len(c.deletions)-1].overlaps(c.Span):
+		advice = append(advice, fmt.Sprintf("The history is compacted up to revision %d. If the mistake began before that, "+
+			"only an earlier backup has its first keys.", start))
+	}
+	return advice
+}

@@ -1,0 +1,170 @@
+package undelete
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Option is a deletion, or a series of them, that the operator may have meant.
+type Option struct {
+	Span Span
+	Text string
+}
+
+// leftovers is the suspicion against a deletion of which a run before a compaction has brought back a part.
+const leftovers = "some of the deleted keys are back already, and a compaction has removed when the others were deleted, " +
+	"so an earlier run may have left them out on purpose; --force brings them back too"
+
+// weigh sets the doubt and the options, unless the latest deletion is clearly the one that is meant. etcd records
+// neither the time nor the client of a deletion, so only their order and their sizes are evidence.
+func (c *Choice) weigh(r Request) {
+	latest, rivals := c.deletions[0], rivalsOf(c.deletions)
+	others := cmp.Or(passedOver(c.deletions), rivalry(latest, rivals, c.series(latest)))
+	c.Doubt = cmp.Or(latest.suspect, others)
+	if compacted := r.Live.Compacted; r.Backup == nil && compacted > 0 && onlyExpired(c.deletions) {
+		c.Doubt = fmt.Sprintf("the latest deletion %s, and the mistake may be in the history up to revision %d, which is compacted",
+			latest.routine, compacted)
+		c.NeedsBackup, c.Search = true, Span{First: compacted, Last: compacted}
+	}
+	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayContinue(hidden) {
+		c.Doubt = fmt.Sprintf("the latest deletion, at %s, may be the end of a loop or a cascade whose beginning is compacted, "+
+			"at revision %d or earlier", latest.describe(), hidden.Last)
+		c.NeedsBackup, c.Search = true, Span{First: hidden.Last, Last: latest.Last}
+	}
+	if c.Doubt == "" {
+		return
+	}
+
+	c.offer(latest.Span)
+	if others == "" || len(rivals) == 0 {
+		return
+	}
+
+	largest := slices.MaxFunc(rivals, func(a, b deletion) int { return cmp.Compare(a.open, b.open) })
+	for i, d := range rivals {
+		if !d.compacted && (i == 0 || d.Span == largest.Span || d.undated || d.undoneAt > 0) {
+			c.offer(d.Span)
+		}
+	}
+
+	all, series := latest.with(rivals[len(rivals)-1].Span), c.series(rivals[0])
+	if latest.routine != "" {
+		all.Last = rivals[0].Last
+	}
+	c.offer(Span{First: series.First, Last: min(series.Last, all.Last)})
+	c.offer(all)
+
+	if oldest := c.deletions[len(c.deletions)-1]; r.Backup == nil && r.Live.Compacted > 0 && all.overlaps(oldest.Span) {
+		c.NeedsBackup, c.Search = true, Span{First: min(all.First, r.Live.Compacted), Last: all.Last}
+	}
+}
+
+// mayContinue reports whether a deletion may be the last of a series that began in compacted revisions. A creation
+// after them ends a series. If the last one came before them, the backup would show the keys that vanished there.
+func (d *deletion) mayContinue(hidden Span) bool {
+	return d.oneOfMany && d.open > 0 && d.undoneAt == 0 && hidden.contains(max(d.lastCreation, 1))
+}
+
+// onlyExpired reports whether all deletions are routine, and have nothing to bring back.
+func onlyExpired(deletions []deletion) bool {
+	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routine == "" || d.open > 0 || d.undoneAt > 0 })
+}
+
+// rivalsOf returns the earlier deletions that may be the mistake, or a part of it. Those before one that was
+// undone in the meantime are not: the operator has left them.
+func rivalsOf(deletions []deletion) (rivals []deletion) {
+	latest, settled := deletions[0], false
+	for _, d := range deletions[1:] {
+		plausible := !settled && (d.routine == "" || latest.routine != "")
+		if d.open > 0 && (plausible || d.undoneAt > 0) {
+			rivals = append(rivals, d)
+		}
+		settled = settled || (d.undoneAt > 0 && d.undoneAt < latest.First)
+	}
+	return rivals
+}
+
+// passedOver returns a doubt if a run after the latest deletion has chosen another one.
+func passedOver(deletions []deletion) string {
+	latest := deletions[0]
+	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.undoneAt > latest.Last })
+	if i <= 0 || latest.open == 0 {
+		return ""
+	}
+	return fmt.Sprintf("an earlier run brought back keys of %s, and left those of the latest deletion, at %s",
+		deletions[i].describe(), latest.describe())
+}
+
+// rivalry returns why one of the rivals may be meant, or "". series is that of the latest deletion.
+func rivalry(latest deletion, rivals []deletion, series Span) string {
+	if len(rivals) == 0 {
+		return ""
+	}
+
+	var keys, open int
+	var loop bool
+	for _, d := range rivals {
+		switch {
+		case d.undoneAt > 0:
+			return fmt.Sprintf("the deletion at %s is only partly undone, and it is not the latest", d.describe())
+		case d.undated:
+			return fmt.Sprintf("the history does not show when the cluster lost %s of the backup, which may be the same mistake "+
+				"as the deletion at %s", cluster.Count(d.open, "key"), latest.describe())
+		}
+		keys, open = keys+d.keys, open+d.open
+		loop = loop || (d.overlaps(series) && (d.keys > 1 || latest.oneObject))
+	}
+
+	var what string
+	switch {
+	case latest.routine != "":
+		what = latest.routine
+	case len(latest.missing) == 0 && latest.undoneAt == 0:
+		what = "has no missing keys"
+	case loop || keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open):
+		what = "has " + cluster.Count(latest.keys, "key") + " and may be the end of a loop, or have come after the mistake"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("the latest deletion, at %s, %s; the cluster lacks %s of %s",
+		latest.describe(), what, cluster.Count(open, "key"), cluster.Count(len(rivals), "earlier deletion"))
+}
+
+// series returns the deletions around one that follow each other.
+func (c *Choice) series(member deletion) Span {
+	var s Span
+	for _, d := range c.deletions {
+		s = Span{First: d.First, Last: cmp.Or(s.Last, d.Last)}
+		if d.follows {
+			continue
+		}
+		if s.overlaps(member.Span) {
+			break
+		}
+		s = Span{}
+	}
+	return s
+}
+
+// offer adds an option for the deletions in a span that have keys to bring back, unless it is there already.
+func (c *Choice) offer(within Span) {
+	var s Span
+	var open, count int
+	var example string
+	for _, d := range c.deletions {
+		if d.overlaps(within) && d.open > 0 {
+			s = Span{First: d.First, Last: cmp.Or(s.Last, d.Last)}
+			open, count, example = open+d.open, count+1, d.firstKey
+		}
+	}
+	if count == 0 || slices.ContainsFunc(c.Options, func(o Option) bool { return o.Span == s }) {
+		return
+	}
+
+	text := fmt.Sprintf("%s of %s (first key %s)", cluster.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
+	c.Options = append(c.Options, Option{Span: s, Text: text})
+}

@@ -1,0 +1,210 @@
+package undelete
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// ByKey chooses one key, or those with a prefix. A deletion is one revision.
+type ByKey struct {
+	Key    string
+	Prefix bool
+}
+
+// Arguments implements Chooser.
+func (b ByKey) Arguments() string {
+	text := config.ShellQuote(b.Key)
+	if strings.HasPrefix(b.Key, "-") {
+		text = "-- " + text
+	}
+	if b.Prefix {
+		text = "--prefix " + text
+	}
+	return text
+}
+
+func (b ByKey) selects(key []byte) bool {
+	if b.Prefix && len(key) > len(b.Key) {
+		key = key[:len(b.Key)]
+	}
+	return string(key) == b.Key
+}
+
+func (b ByKey) describe() string {
+	if b.Prefix {
+		return "a key with the prefix " + ops.ShowKey(b.Key)
+	}
+	return "the key " + ops.ShowKey(b.Key)
+}
+
+// Choose implements Chooser.
+func (b ByKey) Choose(ctx context.Context, r Request) (Choice, error) {
+	c, err := b.choose(ctx, r)
+	if err == nil {
+		err = c.guardKubernetes(ctx, r)
+	}
+	return c, err
+}
+
+func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
+	live, err := r.Live.Scan(ctx, b.selects)
+	if err != nil {
+		return Choice{}, err
+	}
+
+	now, err := presentOf(ctx, r, live)
+	if err != nil {
+		return Choice{}, err
+	}
+
+	var saved Keys
+	if r.Backup != nil {
+		if saved, err = r.Backup.Scan(ctx, b.selects); err != nil {
+			return Choice{}, err
+		}
+	}
+
+	c := b.chooseAmong(r, now, saved)
+	if !c.bringsBack(live) {
+		c.adviseOfOverwritten(r, live, saved)
+	}
+	return c, nil
+}
+
+// chooseAmong chooses among the selected keys of the cluster and of the backup.
+func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
+	state := r.Revision
+	switch {
+	case r.Origin.Foreign != "":
+		state, saved = 0, r.foreignState(saved)
+	case state < r.Live.Compacted:
+		state = min(state, r.Source().Revision) // The states in the gap are unknown.
+	}
+
+	hasValue := func(k Key) bool {
+		_, existed := k.At(state)
+		return existed || (r.Revision == 0 && slices.ContainsFunc(k.Versions, func(v Version) bool { return !v.Deleted }))
+	}
+	if r.Backup != nil && !slices.ContainsFunc(saved, hasValue) {
+		revision := min(cmp.Or(r.Revision, r.Backup.Revision), r.Backup.Revision)
+		return Choice{Refusals: []string{fmt.Sprintf("at revision %d, the backup does not have %s", revision, b.describe())}}
+	}
+
+	keys := r.timeline(saved, now.keys)
+	deletions := b.deletionsOf(r, now, keys)
+	if r.Backup == nil && (len(deletions) == 0 || deletions[0].compacted) {
+		return b.withoutDeletion(r, now.keys)
+	}
+
+	c := pick(r, deletions, state+1)
+	var entries []Entry
+	for _, k := range keys {
+		deleted := k.lastDeletionIn(c.Span)
+		if deleted <= r.timelineStart() || (!k.Exists() && k.LastDeletion() > deleted) {
+			continue
+		}
+
+		before := deleted - 1
+		if r.Revision != 0 {
+			before = state
+		}
+		if v, existed := k.At(before); existed {
+			old, inBackup := saved.Find(k.Name).At(before)
+			entries = append(entries, r.entry(k.Name, v, old, inBackup))
+		}
+	}
+	c.Stages = []Stage{{Entries: entries}}
+	return c
+}
+
+// withoutDeletion explains that the history has no deletion whose values are left.
+func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
+	switch {
+	case !b.Prefix && live.Find(b.Key).Exists():
+		return Choice{Advice: []string{"The key exists."}}
+	case r.Live.Compacted > 0:
+		why := fmt.Sprintf("the history has no deletion of %s after revision %d, and what came before is compacted", b.describe(), r.Live.Compacted)
+		return Choice{Refusals: []string{why}, Scope: Scope{NeedsBackup: true}}
+	case !b.Prefix:
+		return Choice{Refusals: []string{"the history has no deletion of " + b.describe() + "; for all keys that begin with it, use --prefix"}}
+	}
+	return Choice{Refusals: []string{"the history has no deletion of " + b.describe()}}
+}
+
+// deletionsOf returns a deletion for each revision that has tombstones in a timeline.
+func (b ByKey) deletionsOf(r Request, now present, keys Keys) []deletion {
+	byRevision := map[int64]*deletion{}
+	var creations []int64
+	for _, k := range keys {
+		key := deletedKey{name: k.Name, lastDeletion: k.LastDeletion()}
+		for _, v := range k.after(r.timelineStart() - 1) {
+			if !v.Deleted {
+				creations = append(creations, v.Created)
+				continue
+			}
+
+			d := byRevision[v.Revision]
+			if d == nil {
+				d = &deletion{Span: Span{First: v.Revision, Last: v.Revision}, firstKey: k.Name}
+				d.routine = "only has keys whose lease is gone"
+				byRevision[v.Revision] = d
+			}
+			before, _ := k.At(v.Revision - 1)
+			now.add(d, key, now.canCreate(before))
+			if !now.leaseGone(before) {
+				d.routine = ""
+			}
+		}
+	}
+
+	var deletions []deletion
+	for _, d := range byRevision {
+		d.placeInTimeline(r, keys)
+		d.oneOfMany = b.Prefix && d.keys == 1 && !d.undated
+		deletions = append(deletions, *d)
+	}
+	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })
+	markSeries(deletions, creations)
+	return deletions
+}
+
+// placeInTimeline sets what compactions mean for a deletion of some of these keys.
+func (d *deletion) placeInTimeline(r Request, keys Keys) {
+	switch gap := r.gap(); {
+	case d.First <= r.timelineStart():
+		d.compacted = true
+	case d.First == gap.First:
+		d.Span, d.undated = gap, true
+		if !r.Force && repeatsRun(keys, gap) {
+			d.suspect = leftovers
+		}
+	case d.First < gap.First && d.open > 0:
+		d.suspect = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",
+			d.describe(), gap.describe())
+	}
+}
+
+// repeatsRun reports whether an earlier run seems to have left out keys whose deletion has been
+// compacted since. Runs write in the order of the keys, so an interrupted one skips none. Keys at
+// the end are in doubt only if the compaction came after the run.
+func repeatsRun(keys Keys, gap Span) bool {
+	var undated, skipped int
+	var lastCreated int64
+	for _, k := range keys {
+		saved, existed := k.At(gap.First - 1)
+		switch now, exists := k.Latest(); {
+		case !existed || k.LastDeletion() != gap.First:
+		case exists && now.Resembles(saved.StoredValue):
+			skipped, lastCreated = undated, max(lastCreated, now.Created)
+		case !exists && saved.Lease == 0:
+			undated++
+		}
+	}
+	return skipped > 0 || (undated > 0 && gap.contains(lastCreated))
+}

@@ -1,0 +1,277 @@
+package undelete
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// stagePause is how long the watches of the API server and of the controllers get to deliver a stage.
+// Whether they have cannot be seen in etcd. It usually takes milliseconds.
+const stagePause = 5 * time.Second
+
+// defaultPrefix is that of kube-apiserver's --etcd-prefix.
+const defaultPrefix = "/registry/"
+
+// ByObject chooses objects of Kubernetes. A deletion is a whole cascade.
+type ByObject struct {
+	cascade.Selector
+
+	// Prefix is that of the API server; empty to find it.
+	Prefix string
+}
+
+// Arguments implements Chooser.
+func (b ByObject) Arguments() string {
+	var words []string
+	for _, f := range [][2]string{{"etcd-prefix", b.Prefix}, {"namespace", b.Namespace}, {"resource", b.Resource}, {"name", b.Name}} {
+		if f[1] != "" {
+			words = append(words, "--"+f[0]+"="+config.ShellQuote(f[1]))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// Choose implements Chooser.
+func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
+	planes, err := controlPlanes(ctx, r)
+	if err != nil {
+		return Choice{}, err
+	}
+	plane, refusal := b.plane(planes)
+	if refusal != "" {
+		return Choice{Refusals: []string{textfile.Visible(refusal)}}, nil
+	}
+
+	request := cascade.Request{
+		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
+	}
+	var live Keys
+	o := objects{request: r, named: b.Name != ""}
+	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
+		return Choice{}, err
+	}
+	if o.now, err = presentOf(ctx, r, live); err != nil {
+		return Choice{}, err
+	}
+	if r.Backup != nil {
+		if request.Backup, o.saved, err = historyOf(ctx, r.Backup, plane); err != nil {
+			return Choice{}, err
+		}
+	}
+
+	if o.found, err = cascade.Find(request); err != nil {
+		return Choice{Refusals: []string{textfile.Visible(err.Error())}}, nil
+	}
+	if why := b.notFound(r, o.found); why != "" {
+		scope := Scope{NeedsBackup: r.Backup == nil && r.Live.Compacted > 0}
+		return Choice{Scope: scope, Refusals: []string{textfile.Visible(why)}}, nil
+	}
+	return o.choice(), nil
+}
+
+// plane returns the control plane to choose from, or why there is none.
+func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.ControlPlane, refusal string) {
+	var prefixes []string
+	for _, p := range planes {
+		prefixes = append(prefixes, p[0])
+	}
+
+	switch {
+	case b.Prefix != "":
+		prefix := "/" + strings.Trim(b.Prefix, "/") + "/"
+		if i := slices.Index(prefixes, prefix); i >= 0 {
+			return planes[i], ""
+		}
+		return kubernetes.ControlPlane{prefix}, ""
+	case len(planes) == 0:
+		return kubernetes.ControlPlane{defaultPrefix}, ""
+	case len(planes) > 1:
+		return nil, "this etcd has several control planes: choose one of " + strings.Join(prefixes, ", ") + " with --etcd-prefix"
+	}
+	return planes[0], ""
+}
+
+// notFound explains why there is no state to take the objects from, or returns "".
+func (b ByObject) notFound(r Request, found *cascade.Found) string {
+	source, group := r.Source(), found.State
+	if r.Revision == 0 && len(found.Groups) > 0 {
+		group = &found.Groups[0]
+	}
+
+	switch {
+	case group != nil && group.Compacted:
+		return fmt.Sprintf("the deletion of %s began at revision %d or earlier, and the state before it is compacted in %s",
+			group.Cause, group.Before+1, source.name)
+	case group != nil:
+		return ""
+	case r.Revision > 0:
+		return fmt.Sprintf("at revision %d, %s has no object with %s", min(r.Revision, source.Revision), source.name, b.Arguments())
+	case r.Backup != nil:
+		return fmt.Sprintf("%s has no object with %s", source.name, b.Arguments())
+	case source.Compacted > 0:
+		return fmt.Sprintf("the history has no deletion of an object with %s after revision %d, and what came before is compacted",
+			b.Arguments(), source.Compacted)
+	}
+	return "the history has no deletion of an object with " + b.Arguments()
+}
+
+// objects joins the cascades with the values of their objects.
+type objects struct {
+	request Request
+	found   *cascade.Found
+	now     present
+	saved   Keys
+	named   bool // They are selected by name.
+}
+
+// version returns the version of a key that was written at a revision, and whether it is from the backup.
+func (o objects) version(key string, revision int64) (v Version, inBackup bool) {
+	if backup := o.request.Backup; backup != nil && revision <= backup.Revision {
+		return o.saved.Find(key).At(revision)
+	}
+	v, _ = o.now.keys.Find(key).At(revision)
+	return v, false
+}
+
+// deletions returns a deletion for each cascade.
+func (o objects) deletions() (deletions []deletion) {
+	now := o.now
+	if o.request.Origin.Foreign != "" {
+		now.runs = nil // Their revisions cannot be compared with those of the cascades.
+	}
+
+	for _, g := range o.found.Groups {
+		d := deletion{
+			Span: Span{First: g.Before + 1, Last: max(g.Before+1, g.UndatedUntil)}, firstKey: g.CauseKey,
+			undated: g.UndatedUntil > 0, compacted: g.Compacted, oneObject: !g.Container && g.UndatedUntil == 0,
+		}
+		for _, object := range g.Objects {
+			v, _ := o.version(object.Key, object.Revision)
+			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
+			now.add(&d, key, now.canCreate(v) && !o.found.Replaced(object))
+		}
+
+		d.oneOfMany = d.oneObject && !o.named
+		if g.Pruned {
+			d.routine = "may be the work of the object's controller"
+		}
+		if d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
+			d.suspect = leftovers
+		}
+		deletions = append(deletions, d)
+	}
+	markSeries(deletions, o.found.Creations)
+	return deletions
+}
+
+func (o objects) choice() Choice {
+	var first int64
+	if o.found.State != nil {
+		first = o.found.State.Before + 1
+	}
+	c := pick(o.request, o.deletions(), first)
+	chosen := o.found.Choose(c.Span.First, c.Span.Last)
+
+	entries := func(objects []cascade.Object) (list []Entry) {
+		for _, object := range objects {
+			deleted, _ := o.version(object.Key, chosen.Deleted[object.Key])
+			v, inBackup := o.version(object.Key, object.Revision)
+			list = append(list, o.request.entry(object.Key, deleted, v, inBackup))
+		}
+		return list
+	}
+	for _, stage := range chosen.Stages {
+		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: entries(stage), Pause: stagePause})
+	}
+	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists them, and writes none.
+
+	for _, object := range chosen.LeftOut {
+		c.LeftOut = append(c.LeftOut, object.Key)
+	}
+	c.Lists = []ops.KeyList{sensitiveList(chosen.Sensitive)}
+	c.addTexts(chosen.Advice, chosen.Refusals)
+	return c
+}
+
+// addTexts adds what package cascade says, which has names from the database.
+func (c *Choice) addTexts(advice, refusals []string) {
+	for _, text := range advice {
+		c.Advice = append(c.Advice, textfile.Visible(text)+".")
+	}
+	for _, text := range refusals {
+		c.Refusals = append(c.Refusals, textfile.Visible(text))
+	}
+}
+
+func sensitiveList(objects []cascade.Object) ops.KeyList {
+	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: shown(objects)}
+}
+
+func shown(objects []cascade.Object) (keys []string) {
+	for _, o := range objects {
+		keys = append(keys, ops.ShowKey(o.Key))
+	}
+	return keys
+}
+
+// resourcesOf names the first few resources of a stage.
+func resourcesOf(stage []cascade.Object) string {
+	const most = 4
+	var names []string
+	for _, o := range stage {
+		name := ops.ShowKey(o.Resource.Name)
+		switch {
+		case slices.Contains(names, name):
+		case len(names) == most:
+			return strings.Join(names, ", ") + " and others"
+		default:
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// controlPlanes finds the control planes in the cluster and in the backup.
+func controlPlanes(ctx context.Context, r Request) ([]kubernetes.ControlPlane, error) {
+	var names []string
+	for _, d := range slices.Compact([]*Database{r.Live, r.Source()}) {
+		keys, err := d.Scan(ctx, kubernetes.MarksControlPlane)
+		if err != nil {
+			return nil, err
+		}
+		for _, k := range keys {
+			names = append(names, k.Name)
+		}
+	}
+	return kubernetes.ControlPlanes(names), nil
+}
+
+// historyOf reads the metadata of every version of the objects of a control plane.
+func historyOf(ctx context.Context, d *Database, plane kubernetes.ControlPlane) (*cascade.History, Keys, error) {
+	keys, err := d.Scan(ctx, func(key []byte) bool { return plane.Contains(string(key)) })
+	if err != nil {
+		return nil, nil, err
+	}
+
+	h := &cascade.History{Revision: d.Revision, Compacted: d.Compacted}
+	for _, k := range keys {
+		for _, v := range k.Versions {
+			value, err := v.Value()
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", d.name, err)
+			}
+			h.Add(k.Name, value, cascade.Version{Revision: v.Revision, Created: v.Created, Deleted: v.Deleted, Leased: v.Lease != 0})
+		}
+	}
+	return h, keys, nil
+}

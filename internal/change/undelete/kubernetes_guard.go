@@ -1,0 +1,97 @@
+package undelete
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// guardKubernetes adds refusals and advice to a choice by key, if Kubernetes wrote any of its values.
+func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
+	written, err := c.kubernetesValues(ctx)
+	if err != nil || len(written.Keys) == 0 {
+		return err
+	}
+	planes, err := controlPlanes(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	var missing []cascade.Object
+	for keys := slices.Sorted(maps.Keys(written.Keys)); len(keys) > 0; {
+		plane := planeOf(keys[0], planes)
+		history, live, err := historyOf(ctx, r.Live, plane)
+		if err != nil {
+			return err
+		}
+
+		var objects []cascade.Object
+		for _, key := range keys {
+			if plane.Contains(key) && !live.Find(key).Exists() {
+				objects = append(objects, cascade.Object{Key: key, Name: nameOf(key, plane), Version: written.Keys[key][0]})
+			}
+		}
+		c.addTexts(cascade.CheckEncryption(history, plane, objects, r.Force))
+		missing, keys = append(missing, objects...), slices.DeleteFunc(keys, plane.Contains)
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+
+	c.Lists = append(c.Lists, sensitiveList(cascade.Sensitive(missing)))
+	c.addTexts([]string{cascade.DirectWrite}, nil)
+	c.Advice = append(c.Advice, "These are objects of Kubernetes, which deletes a namespace, a CRD or an owner over many revisions. "+
+		"Select with --namespace, or with --resource and --name, to get all of that as it was before, and in an order in which it is not deleted again.")
+	if terminating := slices.DeleteFunc(missing, func(o cascade.Object) bool { return !o.Terminating }); len(terminating) > 0 {
+		c.Advice = append(c.Advice, fmt.Sprintf("Kubernetes will delete again what has a deletionTimestamp: %s, such as %s.",
+			cluster.Count(len(terminating), "key"), shown(terminating[:1])[0]))
+	}
+	return nil
+}
+
+// kubernetesValues returns the chosen versions that Kubernetes wrote.
+func (c *Choice) kubernetesValues(ctx context.Context) (*cascade.History, error) {
+	written := &cascade.History{}
+	for _, stage := range c.Stages {
+		for _, e := range stage.Entries {
+			value, err := e.Version.Value()
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return nil, err
+			}
+			if kubernetes.Wrote([]byte(e.Key), kubernetes.Parse(value)) {
+				written.Add(e.Key, value, cascade.Version{Revision: e.Version.Revision})
+			}
+		}
+	}
+	return written, nil
+}
+
+// planeOf returns a control plane that contains a key. If none is known, its prefix is taken to be
+// the first part of the key.
+func planeOf(key string, planes []kubernetes.ControlPlane) kubernetes.ControlPlane {
+	for _, plane := range slices.Backward(planes) { // an enclosing one comes first
+		if plane.Contains(key) {
+			return plane
+		}
+	}
+	if slash := strings.IndexByte(key[1:], '/'); slash >= 0 {
+		return kubernetes.ControlPlane{key[:slash+2]}
+	}
+	return kubernetes.ControlPlane{key}
+}
+
+// nameOf also names a key of an unknown form. No encryption key is seen in use for such a resource.
+func nameOf(key string, plane kubernetes.ControlPlane) kubernetes.Name {
+	if name, ok := plane.Name(key); ok {
+		return name
+	}
+	return kubernetes.Name{Resource: kubernetes.Resource{Name: path.Dir(key)}, Name: path.Base(key)}
+}

@@ -1,0 +1,93 @@
+package undelete
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// Origin says whether a backup is from the cluster. The zero value means that it is.
+type Origin struct {
+	// Foreign says what shows that it is from another cluster, or from another history of this
+	// one. Its revisions then mean nothing here.
+	Foreign string
+	// Unknown says why its origin is not known.
+	Unknown string
+}
+
+// OriginOf compares a backup with the cluster. file has its database, and record may be empty.
+func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) Origin {
+	switch id := v.MainCluster.String(); {
+	case record.ClusterID != "" && record.ClusterID != id:
+		return Origin{Foreign: fmt.Sprintf("its record has the cluster ID %s, not %s", ops.ShowKey(record.ClusterID), id)}
+	case r.Backup.Revision > r.Live.Revision:
+		return Origin{Foreign: fmt.Sprintf("it ends at revision %d, and the cluster is only at %d", r.Backup.Revision, r.Live.Revision)}
+	case record.ClusterID != "":
+		return Origin{}
+	}
+
+	// A database does not have the ID of its cluster, but those of the members.
+	members, err := datadir.Members(file)
+	switch {
+	case err != nil:
+		return Origin{Unknown: "it has no record, and its members cannot be read: " + err.Error()}
+	case len(members) == 0:
+		return Origin{Unknown: "it has no record, and lists no members"}
+	case !slices.ContainsFunc(members, func(m cluster.ListedMember) bool { return cluster.Listed(v.List, m.ID).ID != 0 }):
+		return Origin{Foreign: "none of its members is a member of this cluster"}
+	}
+	return Origin{}
+}
+
+// comparedChanges is how many changes of the cluster are looked up in a backup.
+const comparedChanges = 10000
+
+// contradiction describes a revision that two databases have with different content, or returns "". That tells
+// clusters apart which have the same IDs, because they were created with the same peer URLs and token.
+func contradiction(ctx context.Context, live, saved *Database) (text string, err error) {
+	type place struct{ revision, position int64 }
+	checksum := func(r census.Revision) uint32 {
+		return crc32.Update(crc32.ChecksumIEEE(r.Key), crc32.IEEETable, r.Value)
+	}
+
+	sample := map[place]uint32{}
+	err = live.reader.Revisions(func(r census.Revision) error {
+		if r.Revision <= saved.Revision && len(sample) < comparedChanges {
+			sample[place{r.Revision, r.Position}] = checksum(r)
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", live.name, err)
+	}
+
+	err = saved.reader.Revisions(func(r census.Revision) error {
+		if sum, ok := sample[place{r.Revision, r.Position}]; ok && text == "" && sum != checksum(r) {
+			text = fmt.Sprintf("its revision %d differs from that of the cluster", r.Revision)
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", saved.name, err)
+	}
+	return text, nil
+}
+
+// report adds the origin to the refusals or the advice of an operation.
+func (o Origin) report(u *ops.Undelete, force bool) {
+	switch {
+	case o.Foreign != "" && !force:
+		u.Refusals = append(u.Refusals, "the backup is from another cluster, or from this one before it was restored: "+o.Foreign+"; use --force to take its keys all the same")
+	case o.Foreign != "":
+		u.Advice = append(u.Advice, "The backup is from another cluster, or from this one before it was restored: "+o.Foreign+".")
+	case o.Unknown != "":
+		u.Advice = append(u.Advice, "It is not known whether the backup is from this cluster: "+o.Unknown+".")
+	}
+}

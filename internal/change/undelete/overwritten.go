@@ -1,0 +1,76 @@
+package undelete
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// bringsBack reports whether one of the chosen keys is missing in the cluster.
+func (c *Choice) bringsBack(live Keys) bool {
+	missing := func(e Entry) bool { return !live.Find(e.Key).Exists() }
+	return slices.ContainsFunc(c.Stages, func(s Stage) bool { return slices.ContainsFunc(s.Entries, missing) })
+}
+
+// adviseOfOverwritten names the keys that exist with another value than before. To their owner, a key
+// that was overwritten looks as lost as one that was deleted. saved has the keys of the backup, if any.
+func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
+	var count int
+	var example string
+	var changed int64
+	var old Version
+	for _, k := range live {
+		now, exists := k.Latest()
+		before, existed := earlierVersion(r, k, saved)
+		if !exists || !existed || now.Resembles(before.StoredValue) {
+			continue
+		}
+
+		count++
+		if now.Revision > changed {
+			example, changed, old = k.Name, now.Revision, before
+		}
+	}
+	if count == 0 {
+		return
+	}
+
+	c.Advice = append(c.Advice, fmt.Sprintf("Another value was written to %s, last to %s at revision %d, "+
+		"and undelete changes no key that exists. The manual of undelete shows how to put it back.",
+		cluster.Count(count, "key"), ops.ShowKey(example), changed),
+		whereIs(r, live.Find(example), old))
+}
+
+// whereIs says where an earlier value of a key can be read.
+func whereIs(r Request, k Key, old Version) string {
+	end := r.Live.Revision // the last revision at which the key had the version
+	for _, v := range slices.Backward(k.Versions) {
+		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {
+			return fmt.Sprintf("Until the next compaction, this prints the old value: %s get --rev=%d -- %s",
+				r.Ctl, end, config.ShellQuote(k.Name))
+		}
+		end = v.Revision - 1
+	}
+
+	if r.Backup != nil {
+		return "The old value is in the backup, and not in the history of the cluster."
+	}
+	return "The old value is compacted."
+}
+
+// earlierVersion returns the version of a key in the backup, at the requested revision, or else before its last write.
+func earlierVersion(r Request, k Key, saved Keys) (v Version, existed bool) {
+	switch {
+	case r.Backup != nil && r.Revision == 0:
+		return saved.Find(k.Name).Latest()
+	case r.Backup != nil:
+		return saved.Find(k.Name).At(r.Revision)
+	case r.Revision > 0:
+		return k.At(r.Revision)
+	}
+	latest, _ := k.Latest()
+	return k.At(latest.Revision - 1)
+}

@@ -1,0 +1,193 @@
+package census
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+)
+
+// counter counts the entries of a database.
+type counter struct {
+	*keys
+
+	leases   map[int64]lease
+	revision int64
+	created  int64  // when the latest object was created, in seconds since 1970
+	packer   packer // of all revisions
+	others   int64  // pages of other buckets than that of keys
+
+	hasKubernetes bool // Kubernetes wrote at least one revision
+}
+
+type lease struct {
+	ttl  int64 // in seconds
+	used bool
+}
+
+// write counts a revision. They come in any order.
+func (c *counter) write(_ uint32, revision, entry []byte) error {
+	w, err := parseWrite(revision, entry)
+	if err != nil {
+		return err
+	}
+	c.revision = max(c.revision, w.revision)
+	c.packer.add(w.size)
+	if !w.hasKey() {
+		return nil
+	}
+
+	k := c.at(w.key)
+	k.revisions++
+	d := &c.directories[k.directory]
+	d.OldRevisions++ // until we know which is the latest
+	d.OldBytes += w.size
+
+	o := kubernetes.Parse(w.value)
+	if kubernetes.Wrote(w.key, o) {
+		c.hasKubernetes = true
+		d.recordType(o, w.key)
+	}
+
+	if w.before(k.revision, k.position) {
+		return nil
+	}
+	k.revision, k.position, k.lease, k.size = w.revision, w.position, w.lease, uint32(w.size)
+	if w.deleted {
+		k.size = 0
+	}
+	k.framing = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
+	k.version = uint32(min(w.version, math.MaxUint32))
+	k.managed, k.encrypted, k.last = uint32(o.Managed), o.Encrypted, uint32(o.Last)
+	c.created = max(c.created, o.Created)
+	return nil
+}
+
+// lease notes a lease, which is a message with its ID and its time to live.
+func (c *counter) lease(_ uint32, _, entry []byte) error {
+	c.leases[int64(wire.Find(entry, 1).Integer)] = lease{ttl: int64(wire.Find(entry, 2).Integer)}
+	return nil
+}
+
+// census sums up what was counted.
+func (c *counter) census(d *database) *Census {
+	compacted := packer{pageSize: d.pageSize}
+	for i := range c.all {
+		k := &c.all[i]
+		if k.size == 0 {
+			continue
+		}
+		compacted.add(int64(k.size))
+		s := Size{Keys: 1, Bytes: int64(k.size), OldRevisions: -1, OldBytes: -int64(k.size), Managed: int64(k.managed)}
+		if k.encrypted {
+			s.Encrypted = 1
+		}
+		c.directories[k.directory].add(s)
+		if l, ok := c.leases[k.lease]; ok && !l.used {
+			l.used = true
+			c.leases[k.lease] = l
+		}
+	}
+
+	r := &Census{Format: format, Revision: c.revision}
+	for i := range c.directories {
+		r.add(c.directories[i].Size)
+		r.Truncated = r.Truncated || c.directories[i].merged
+	}
+	r.Database = Database{
+		Total: d.pages * d.pageSize, Free: (d.pages - d.used) * d.pageSize,
+		Defragmented: c.packer.size(c.others), Compacted: compacted.size(c.others),
+	}
+	r.Database.Other = r.Database.Total - r.Database.Free - r.Stored()
+
+	r.Leases.Count = len(c.leases)
+	for _, l := range c.leases {
+		if !l.used {
+			r.Leases.Unused++
+		}
+	}
+
+	r.Kubernetes = c.kubernetes()
+	r.Largest = c.top(func(k *key) (first, second uint32) { return k.size, 0 })
+	r.Rewritten = c.top(func(k *key) (first, second uint32) { return k.revisions - 1, k.version })
+	if !r.Truncated {
+		r.Unprefixed = c.directories[c.byPath[""]].Stored()
+	}
+	r.LargestValue = c.largestValue()
+	r.Prefixes = c.prefixes(r.minListedSize())
+	r.directories = c.directories
+	return r
+}
+
+// largestValue returns the size of the largest current value, in bytes.
+func (c *counter) largestValue() (size int64) {
+	for i := range c.all {
+		k := &c.all[i]
+		name := int64(len(c.directories[k.directory].path)) + int64(len(k.name))
+		size = max(size, int64(k.size)-name-int64(k.framing))
+	}
+	return size
+}
+
+// topKeys is how many single keys are reported.
+const topKeys = 20
+
+// top returns the keys for which rank returns the greatest numbers, greatest first. Keys with
+// the first number 0 are left out.
+func (c *counter) top(rank func(*key) (first, second uint32)) []Key {
+	compare := func(a, b *key) int {
+		a1, a2 := rank(a)
+		b1, b2 := rank(b)
+		return cmp.Or(cmp.Compare(b1, a1), cmp.Compare(b2, a2),
+			strings.Compare(c.directories[a.directory].path, c.directories[b.directory].path), strings.Compare(a.name, b.name))
+	}
+
+	var found []*key
+	for i := range c.all {
+		k := &c.all[i]
+		if first, _ := rank(k); first == 0 || len(found) == topKeys && compare(k, found[topKeys-1]) > 0 {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(found, k, compare)
+		found = slices.Insert(found, at, k)
+		found = found[:min(len(found), topKeys)]
+	}
+
+	keys := make([]Key, len(found))
+	for i, k := range found {
+		name := c.directories[k.directory].path + k.name
+		keys[i] = Key{Key: name, Bytes: int64(k.size), Revisions: int64(k.revisions), Writes: int64(k.version)}
+	}
+	return keys
+}
+
+// packer computes how many pages entries take after a defragmentation. etcd fills nine tenths
+// of a page, but stores at least two entries in one, which then spans several.
+type packer struct {
+	pageSize              int64
+	pages, entries, bytes int64
+}
+
+func (p *packer) add(size int64) {
+	size += elementSize
+	if p.entries >= 2 && pageHeader+p.bytes+size > p.pageSize*9/10 {
+		p.flush()
+	}
+	p.entries++
+	p.bytes += size
+}
+
+func (p *packer) flush() {
+	p.pages += (pageHeader + p.bytes + p.pageSize - 1) / p.pageSize
+	p.entries, p.bytes = 0, 0
+}
+
+// size returns the size of the file, with that many pages of other content.
+func (p *packer) size(others int64) int64 {
+	p.flush()
+	branches := p.pages * (elementSize + revisionSize) * 10 / 9 / p.pageSize
+	return (p.pages + branches + others + 4) * p.pageSize // with two that describe the file, the root and a list of free pages
+}

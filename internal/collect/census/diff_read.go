@@ -1,0 +1,103 @@
+package census
+
+import (
+	"context"
+	"hash/maphash"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+)
+
+// Differ compares two backups. It reads one after the other, so only one has to be on the disk at
+// a time, and keeps each name once, with a hash in place of each value.
+type Differ struct {
+	backups []DiffBackup
+	states  map[string]*keyStates
+	// tree has the directories of both backups, so that a key is in the same group in both.
+	tree *keys
+	// seed is random, so nobody can prepare two values with the same hash.
+	seed maphash.Seed
+}
+
+// keyStates is a key in the old backup and in the new one.
+type keyStates [2]keyState
+
+// keyState is the latest write of a key in one backup.
+type keyState struct {
+	revision  int64
+	created   int64 // the revision that created the key
+	lease     int64
+	hash      uint64 // of the value
+	position  uint32 // in its transaction
+	size      uint32 // of key and value in bytes, 0 if the key does not exist
+	encrypted bool
+}
+
+func (s *keyState) exists() bool { return s.size > 0 }
+
+// NewDiffer returns a Differ. Call Read with the old backup, then with the new one, and then Diff.
+func NewDiffer() *Differ {
+	return &Differ{states: map[string]*keyStates{}, tree: newKeys(), seed: maphash.MakeSeed()}
+}
+
+// Read reads the database of a backup from a file, which must not be packed. It takes the name and
+// the origin of the backup from b.
+func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
+	r, err := NewReader(file)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+
+	if b.Revision, err = r.leastRevision(); err != nil {
+		return err
+	}
+	err = r.eachIn("key", func(revision, entry []byte) error {
+		w, err := parseWrite(revision, entry)
+		if err != nil {
+			return err
+		}
+		b.Revision = max(b.Revision, w.revision)
+		d.note(w, int64(wire.Find(entry, 2).Integer))
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+
+	d.backups = append(d.backups, b)
+	return nil
+}
+
+// note keeps a write of the backup that is being read, unless a later one is known. They come in
+// any order.
+func (d *Differ) note(w write, created int64) {
+	if !w.hasKey() {
+		return
+	}
+
+	o := kubernetes.Parse(w.value)
+	if kubernetes.Wrote(w.key, o) {
+		at := d.tree.directory(w.key)
+		d.tree.directories[at].recordType(o, w.key)
+		if o.Encrypted {
+			d.tree.directories[at].Encrypted++
+		}
+	}
+
+	k := d.states[string(w.key)]
+	if k == nil {
+		k = &keyStates{}
+		d.states[string(w.key)] = k
+	}
+	s := &k[len(d.backups)]
+	if w.before(s.revision, s.position) {
+		return
+	}
+
+	*s = keyState{revision: w.revision, position: w.position}
+	if !w.deleted {
+		s.created, s.lease, s.encrypted = created, w.lease, o.Encrypted
+		s.hash, s.size = maphash.Bytes(d.seed, w.value), uint32(len(w.key)+len(w.value))
+	}
+}

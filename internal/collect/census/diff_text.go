@@ -1,0 +1,192 @@
+package census
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// changeMeanings explain the kinds of change in the text.
+var changeMeanings = map[string]string{
+	keyChanged:   "another value",
+	keyRecreated: "deleted and created again",
+	keyRewritten: "written, but the value is the same",
+}
+
+// WriteText prints a diff for people, without its warnings: the backups, the totals, the groups,
+// and the keys if it has them.
+func (r *Diff) WriteText(w io.Writer) error {
+	t := &text{}
+	t.line("BACKUP\tFILE\tCLUSTER\tTAKEN\tREVISION\tKEYS\tSIZE")
+	t.diffBackup("OLD", r.Old)
+	t.diffBackup("NEW", r.New)
+	if r.Prefix != "" {
+		t.line("\nOnly keys with the prefix %s are counted.", plain(r.Prefix))
+	}
+
+	if r.total().Keys == 0 {
+		t.line("\nNo key differs.")
+	} else {
+		t.diffTotals(r)
+		t.diffGroups(r)
+	}
+
+	out := bufio.NewWriter(w) // it keeps the first error for Flush
+	fmt.Fprint(out, aligned(t.String()))
+	writeKeyDiffs(out, r.Keys)
+	return out.Flush()
+}
+
+func (t *text) diffBackup(role string, b DiffBackup) {
+	taken := "unknown"
+	if !b.TakenAt.IsZero() {
+		taken = b.TakenAt.Format(time.RFC3339)
+	}
+	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, plain(b.File), b.origin(), taken, b.Revision, b.Keys, size(b.Bytes))
+}
+
+// kinds returns the kinds of change that were looked for.
+func (r *Diff) kinds() []string {
+	if r.ValuesOnly {
+		return []string{keyAdded, keyDeleted, keyChanged}
+	}
+	return changeKinds
+}
+
+func (t *text) diffTotals(r *Diff) {
+	t.line("\nCHANGE\tKEYS\tIN OLD\tIN NEW\t")
+	for _, kind := range r.kinds() {
+		a := r.of(kind)
+		t.line("%s\t%d\t%s\t%s\t%s", kind, a.Keys, size(a.OldBytes), size(a.NewBytes), changeMeanings[kind])
+	}
+	same := size(r.Old.Bytes - r.total().OldBytes)
+	t.line("unchanged\t%d\t%s\t%s\t", r.Unchanged, same, same)
+
+	if r.Encrypted > 0 {
+		t.line("\nKubernetes has encrypted %s among those changed or recreated. Such a value differs after every write, even if the object is the same.", cluster.Count(int(r.Encrypted), "key"))
+	}
+}
+
+func (t *text) diffGroups(r *Diff) {
+	rows := manyRows
+	if len(r.ControlPlanes) > 1 {
+		rows = fewRows
+		totals := make([]GroupDiff, len(r.ControlPlanes))
+		for i, p := range r.ControlPlanes {
+			totals[i] = p.GroupDiff
+		}
+		t.diffTable("CONTROL PLANE", r.kinds(), totals, maxControlPlanes)
+	}
+
+	for _, p := range r.ControlPlanes[:min(len(r.ControlPlanes), fewRows)] {
+		if len(r.ControlPlanes) > 1 {
+			t.line("\nIn control plane %s:", shownName(p.Name, p.Base64))
+		}
+		t.diffTable("KUBERNETES RESOURCE", r.kinds(), p.Resources, rows)
+		t.diffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
+	}
+	if n := len(r.ControlPlanes) - fewRows; n > 0 {
+		t.line("\n-w json has the resources of %s.", cluster.Count(n, "more control plane"))
+	}
+
+	t.diffTable("PREFIX", r.kinds(), r.Prefixes, manyRows)
+}
+
+// diffTable prints the first rows of a list of groups, and the others as one.
+func (t *text) diffTable(heading string, kinds []string, groups []GroupDiff, rows int) {
+	if len(groups) == 0 {
+		return
+	}
+	if len(groups) > rows+1 {
+		others := GroupDiff{Name: fmt.Sprintf("%d others", len(groups)-rows)}
+		for _, g := range groups[rows:] {
+			others.add(g.Changes)
+		}
+		groups = append(groups[:rows:rows], others)
+	}
+
+	t.line("\n%s\t%s\tSIZE", heading, strings.ToUpper(strings.Join(kinds, "\t")))
+	for _, g := range groups {
+		cells := []string{shownName(g.Name, g.Base64)}
+		for _, kind := range kinds {
+			cells = append(cells, strconv.FormatInt(g.of(kind).Keys, 10))
+		}
+		t.line("%s\t%s", strings.Join(cells, "\t"), signed(g.total().NewBytes-g.total().OldBytes))
+	}
+}
+
+// writeKeyDiffs prints a line for each key. The columns have fixed widths, so that millions of
+// lines need not be kept to align them.
+func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
+	if len(keys) == 0 {
+		return
+	}
+
+	const row = "%-9s  %-10s  %-10s  %-5s  %-5s  %s\n"
+	fmt.Fprintf(w, "\n"+row, "CHANGE", "IN OLD", "IN NEW", "VALUE", "LEASE", "KEY")
+	for _, k := range keys {
+		before, after, value, lease := size(int64(k.OldBytes)), size(int64(k.NewBytes)), "other", "-"
+		switch {
+		case k.Change == keyAdded:
+			before, value = "-", "-"
+		case k.Change == keyDeleted:
+			after, value = "-", "-"
+		case k.SameValue:
+			value = "same"
+		}
+		if k.OtherLease {
+			lease = "other"
+		}
+		fmt.Fprintf(w, row, k.Change, before, after, value, lease, shownName(k.Key, k.Base64))
+	}
+}
+
+// shownName returns a result of jsonName for the text.
+func shownName(name, encoded string) string {
+	switch {
+	case encoded != "": // it is quoted already
+		return name
+	case name != strings.TrimSpace(name):
+		return strconv.Quote(name)
+	}
+	return plain(name)
+}
+
+// WriteJSON prints a diff as JSON, with a line for each key. It encodes one key at a time, because
+// the text of millions would need more memory than the comparison. It also escapes the characters
+// that JSON allows, but that control a terminal.
+func (r *Diff) WriteJSON(w io.Writer) error {
+	summary := *r
+	summary.Keys = nil
+	head, err := json.MarshalIndent(&summary, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	const end = "\n}"
+	out := bufio.NewWriter(w) // it keeps the first error for Flush
+	fmt.Fprint(out, textfile.Visible(strings.TrimSuffix(string(head), end)))
+	if r.Keys != nil {
+		fmt.Fprint(out, ",\n  \"keys\": [")
+		separator := ""
+		for i := range r.Keys {
+			line, err := json.Marshal(&r.Keys[i])
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(out, "%s\n    %s", separator, textfile.Visible(string(line)))
+			separator = ","
+		}
+		fmt.Fprint(out, "\n  ]")
+	}
+
+	fmt.Fprintln(out, end)
+	return out.Flush()
+}

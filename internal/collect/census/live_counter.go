@@ -1,0 +1,267 @@
+package census
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// These limit the memory of a live census, together with maxHotKeys.
+const (
+	maxLiveDirectories = 1 << 15
+	maxLiveWriters     = 1 << 15 // pairs of a directory and a writer
+	maxName            = 512     // of a key, in bytes
+)
+
+// minSeconds keeps rates finite if a watch ends at once.
+const minSeconds = 0.001
+
+// usualPageSize is that of etcd's database on most machines. Clients cannot read it.
+const usualPageSize = 4096
+
+// LiveCounter counts changes as they happen, in bounded memory. It keeps no values.
+type LiveCounter struct {
+	total     Traffic
+	encrypted int64
+	packer    packer
+	hot       hotKeys
+
+	directories []directory
+	traffic     []Traffic // of each directory
+	byPath      map[string]int
+	writers     map[directoryWriter]Traffic
+	truncated   bool
+}
+
+type directoryWriter struct {
+	directory int
+	name      string
+}
+
+// NewLiveCounter returns a counter without changes.
+func NewLiveCounter() *LiveCounter {
+	return &LiveCounter{
+		packer: packer{pageSize: usualPageSize}, hot: hotKeys{byName: map[string]*HotKey{}},
+		byPath: map[string]int{}, writers: map[directoryWriter]Traffic{},
+	}
+}
+
+// Count counts a change. size is that of etcd's record with key, value and revisions, in bytes.
+func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
+	change := Traffic{Writes: 1, Bytes: int64(revisionSize + size)}
+	if deleted {
+		change.Writes, change.Deletions = 0, 1
+	}
+	c.total.add(change)
+	c.packer.add(change.Bytes)
+	at := c.directory(key)
+	c.traffic[at].add(change)
+
+	writer := ""
+	if o := kubernetes.Parse(value); kubernetes.Wrote(key, o) {
+		writer = kubernetes.Writer(value)
+		c.recordObject(at, key, o)
+	}
+	c.countWriter(directoryWriter{at, writer}, change)
+	c.hot.count(shortened(key), change, writer)
+}
+
+// recordObject notes what shows the layout of the keys of Kubernetes.
+func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
+	d := &c.directories[at]
+	if o.Encrypted {
+		c.encrypted++
+	}
+	if len(d.path) != bytes.LastIndexByte(key, '/')+1 {
+		return // the key is counted for a shorter prefix, which says nothing about its place
+	}
+
+	if o.Encrypted {
+		d.Encrypted++
+	}
+	if len(o.Kind)+len(o.APIVersion) <= maxName {
+		d.recordType(o, key)
+	}
+}
+
+func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
+	if w.name == "" {
+		return
+	}
+	sum, known := c.writers[w]
+	if !known && len(c.writers) >= maxLiveWriters {
+		c.truncated = true
+		return
+	}
+	sum.add(change)
+	c.writers[w] = sum
+}
+
+// directory returns the position of the directory of a key. When there are too many, it is a
+// shorter prefix: each depth has some room of its own, so that new resources are still told apart.
+func (c *LiveCounter) directory(key []byte) int {
+	path := key[:bytes.LastIndexByte(key[:min(len(key), maxName)], '/')+1]
+	room := maxLiveDirectories
+	for slashes := 4; ; slashes-- {
+		if at, ok := c.byPath[string(path)]; ok {
+			return at
+		}
+		if len(c.directories) < room || len(path) == 0 {
+			break
+		}
+
+		c.truncated = true
+		room += maxLiveDirectories / 8
+		for n := bytes.Count(path, []byte("/")); n > slashes; n-- {
+			path = path[:bytes.LastIndexByte(path[:len(path)-1], '/')+1]
+		}
+	}
+
+	at := len(c.directories)
+	c.directories, c.traffic = append(c.directories, directory{path: string(path)}), append(c.traffic, Traffic{})
+	c.byPath[c.directories[at].path] = at
+	return at
+}
+
+// shortened returns a key, or the beginning of a long one with a checksum that tells it from others.
+func shortened(key []byte) string {
+	if len(key) <= maxName {
+		return string(key)
+	}
+	return fmt.Sprintf("%s... (%d bytes, CRC %08x)", key[:maxName], len(key), crc32.ChecksumIEEE(key))
+}
+
+// Result returns what was counted in that window.
+func (c *LiveCounter) Result(w Window, members []Space) *Live {
+	seconds := max(w.Seconds, minSeconds)
+	l := &Live{
+		Format: liveFormat, Window: w, Traffic: c.total.per(seconds), Truncated: c.truncated, Encrypted: c.encrypted,
+		MostChanged: c.hot.top(Traffic.changes, seconds), MostBytes: c.hot.top(func(t Traffic) int64 { return t.Bytes }, seconds),
+		KeysEstimated: c.hot.forgotten.changes > 0,
+		Quota:         forecast(members, c.packer.pages*c.packer.pageSize+c.packer.bytes, seconds),
+	}
+
+	all := writerTally{}
+	for w, t := range c.writers {
+		all.add(w.name, t)
+	}
+	l.Writers = all.list(seconds)
+
+	resources, others := c.resources(seconds)
+	l.Groups = append(resources, c.heavyPrefixes(others)...)
+	for i := range l.Groups {
+		l.Groups[i].Traffic = l.Groups[i].per(seconds)
+	}
+	slices.SortFunc(l.Groups, func(a, b LiveGroup) int {
+		return cmp.Or(cmp.Compare(c.weight(b.Traffic), c.weight(a.Traffic)), strings.Compare(a.Name, b.Name), strings.Compare(a.Prefix, b.Prefix))
+	})
+	return l
+}
+
+// weight returns the fraction of all changes or of all bytes, whichever is greater. Many small
+// writes load a cluster as a few large ones do.
+func (c *LiveCounter) weight(t Traffic) float64 {
+	return max(float64(t.changes())/float64(c.total.changes()), float64(t.Bytes)/float64(c.total.Bytes))
+}
+
+// resourceTally sums up the directories of a resource.
+type resourceTally struct {
+	Traffic
+	location
+	objectGroup string
+	namespaces  map[string]int64 // changes
+	writers     writerTally
+}
+
+// resources returns those of Kubernetes, and the traffic of the other directories by their paths.
+func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map[string]Traffic) {
+	l := layoutOf(c.directories)
+	byPrefix, byDirectory := map[string]*resourceTally{}, map[int]*resourceTally{}
+	others = map[string]Traffic{}
+	for i := range c.directories {
+		d := &c.directories[i]
+		p := l.locate(d.path)
+		if p.prefix == "" {
+			others[d.path] = c.traffic[i]
+			continue
+		}
+
+		if byPrefix[p.prefix] == nil {
+			byPrefix[p.prefix] = &resourceTally{location: p, namespaces: map[string]int64{}, writers: writerTally{}}
+		}
+		r := byPrefix[p.prefix]
+		r.add(c.traffic[i])
+		r.namespaces[p.namespace] += c.traffic[i].changes()
+		r.objectGroup = cmp.Or(r.objectGroup, d.group)
+		byDirectory[i] = r
+	}
+	for w, t := range c.writers {
+		if r := byDirectory[w.directory]; r != nil {
+			r.writers.add(w.name, t)
+		}
+	}
+
+	groups = []LiveGroup{}
+	for _, r := range byPrefix {
+		busiest := slices.MaxFunc(slices.Sorted(maps.Keys(r.namespaces)), func(a, b string) int { return cmp.Compare(r.namespaces[a], r.namespaces[b]) })
+		groups = append(groups, LiveGroup{
+			Name: r.resource(r.objectGroup).String(), ControlPlane: r.controlPlane, Prefix: r.prefix,
+			Traffic: r.Traffic, Namespace: busiest, Writers: r.writers.list(seconds),
+		})
+	}
+	return groups, others
+}
+
+// heavyPrefixes groups directories as [Census.Heavy] does: one with less than a fiftieth is
+// counted for the one above. It empties the map.
+func (c *LiveCounter) heavyPrefixes(directories map[string]Traffic) (groups []LiveGroup) {
+	var byLength [maxName + 1][]string
+	for path := range directories {
+		byLength[len(path)] = append(byLength[len(path)], path)
+	}
+
+	for length := maxName; length >= 0; length-- {
+		for _, path := range byLength[length] {
+			t := directories[path]
+			delete(directories, path)
+			if path == "" || c.weight(t)*50 >= 1 {
+				groups = append(groups, LiveGroup{Name: cmp.Or(path, rest), Traffic: t})
+				continue
+			}
+
+			above, _ := cutLast(path)
+			sum, known := directories[above]
+			if !known {
+				byLength[len(above)] = append(byLength[len(above)], above)
+			}
+			sum.add(t)
+			directories[above] = sum
+		}
+		byLength[length] = nil
+	}
+	return groups
+}
+
+// writerTally has the traffic of writers, by name.
+type writerTally map[string]Traffic
+
+func (w writerTally) add(name string, t Traffic) {
+	t.add(w[name])
+	w[name] = t
+}
+
+// list returns the writers, that with most writes first.
+func (w writerTally) list(seconds float64) []Writer {
+	list := make([]Writer, 0, len(w))
+	for name, t := range w {
+		list = append(list, Writer{Name: name, Traffic: t.per(seconds)})
+	}
+	slices.SortFunc(list, func(a, b Writer) int { return cmp.Or(cmp.Compare(b.Writes, a.Writes), strings.Compare(a.Name, b.Name)) })
+	return list
+}

@@ -1,0 +1,172 @@
+package census
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+)
+
+// Reader reads the revisions in a database. It is not safe for concurrent use.
+type Reader struct {
+	file     *os.File
+	database *database
+	buckets  map[string]bucket
+}
+
+// NewReader opens the database in a file, which must not be packed.
+func NewReader(file string) (*Reader, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &Reader{file: f}
+	if err := r.open(); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return r, nil
+}
+
+func (r *Reader) open() error {
+	info, err := r.file.Stat()
+	if err != nil {
+		return err
+	}
+	if r.database, err = openDatabase(r.file, info.Size()); err != nil {
+		return err
+	}
+	if r.buckets, err = r.database.buckets(); err != nil {
+		return err
+	}
+
+	if _, ok := r.buckets["key"]; !ok {
+		return errors.New("it is not a database of etcd")
+	}
+	return nil
+}
+
+// Close closes the file. A [StoredValue] cannot be read afterwards.
+func (r *Reader) Close() error { return r.file.Close() }
+
+// Revision is one change of a key. Its slices are only valid during the call that receives it.
+type Revision struct {
+	Revision int64
+	Position int64 // in its transaction
+	Created  int64 // the revision that created the key; 0 for a deletion
+	Lease    int64
+	Deleted  bool
+	Key      []byte
+	Value    []byte
+}
+
+// Revisions calls visit with every revision of a key in the order of the file, until it returns an error.
+func (r *Reader) Revisions(visit func(Revision) error) error {
+	return r.database.each(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
+		w, err := parseWrite(revision, entry)
+		if err != nil || !w.hasKey() {
+			return err
+		}
+		return visit(Revision{
+			Revision: w.revision, Position: int64(w.position), Created: int64(wire.Find(entry, 2).Integer),
+			Lease: w.lease, Deleted: w.deleted, Key: w.key, Value: w.value,
+		})
+	})
+}
+
+// Compacted returns the revision of the last compaction, even if that has not finished, or 0.
+func (r *Reader) Compacted() (revision int64, err error) {
+	err = r.eachIn("meta", func(name, value []byte) error {
+		if string(name) != "scheduledCompactRev" && string(name) != "finishedCompactRev" {
+			return nil
+		}
+		if len(value) < revisionSize {
+			return errNoRevision
+		}
+		revision = max(revision, int64(binary.BigEndian.Uint64(value)))
+		return nil
+	})
+	return revision, err
+}
+
+// leastRevision returns the revision of the last compaction, or 1, with which etcd begins. A
+// compaction can remove the latest writes, if they were deletions.
+func (r *Reader) leastRevision() (int64, error) {
+	compacted, err := r.Compacted()
+	return max(compacted, 1), err
+}
+
+// Leases returns the IDs of all leases.
+func (r *Reader) Leases() (map[int64]bool, error) {
+	ids := map[int64]bool{}
+	err := r.eachIn("lease", func(_, entry []byte) error {
+		ids[int64(wire.Find(entry, 1).Integer)] = true
+		return nil
+	})
+	return ids, err
+}
+
+// eachIn calls visit with the elements of a bucket. One that does not exist is empty.
+func (r *Reader) eachIn(name string, visit func(key, value []byte) error) error {
+	b, ok := r.buckets[name]
+	if !ok {
+		return nil
+	}
+	return r.database.each(b, func(_ uint32, key, value []byte) error { return visit(key, value) })
+}
+
+// StoredValue is the place of a value in a database. The zero value is an empty one.
+type StoredValue struct {
+	from     io.ReaderAt
+	at       int64
+	size     uint32
+	checksum uint32
+}
+
+// Locate returns the place of the value of the revision that is being visited.
+func (r *Reader) Locate(visited Revision) StoredValue {
+	value := visited.Value
+	if len(value) == 0 {
+		return StoredValue{}
+	}
+	v := StoredValue{size: uint32(len(value)), checksum: crc32.ChecksumIEEE(value)}
+
+	if r.buckets["key"].inline != nil { // All revisions together are smaller than a page.
+		v.from = bytes.NewReader(slices.Clone(value))
+		return v
+	}
+
+	// The value is a slice of the window, so their capacities end at the same byte.
+	v.from, v.at = r.file, r.database.from+int64(cap(r.database.window)-cap(value))
+	return v
+}
+
+// Size returns the length of the value, in bytes.
+func (v StoredValue) Size() int { return int(v.size) }
+
+// Resembles reports whether two values have the same size and checksum.
+func (v StoredValue) Resembles(other StoredValue) bool {
+	return v.size == other.size && v.checksum == other.checksum
+}
+
+// Value reads the value from the file.
+func (v StoredValue) Value() ([]byte, error) {
+	if v.size == 0 {
+		return nil, nil
+	}
+
+	value := make([]byte, v.size)
+	if _, err := v.from.ReadAt(value, v.at); err != nil {
+		return nil, fmt.Errorf("read a value from the database: %w", err)
+	}
+	if crc32.ChecksumIEEE(value) != v.checksum {
+		return nil, errors.New("the file with the database has changed since it was opened")
+	}
+	return value, nil
+}

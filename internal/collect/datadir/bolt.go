@@ -1,0 +1,106 @@
+package datadir
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"go.etcd.io/bbolt"
+	berrors "go.etcd.io/bbolt/errors"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+)
+
+var (
+	errLocked = errors.New("a running member has locked it, so use a copy")
+	errEmpty  = errors.New("it is empty")
+)
+
+// Unreadable reports whether an error is that of a system call. It is then about this machine, and
+// says nothing about the content of a file.
+func Unreadable(err error) bool {
+	_, is := errors.AsType[syscall.Errno](err)
+	return is
+}
+
+// view calls read with a database. What that gets from tx is only valid until it returns.
+func view(file string, read func(tx *bbolt.Tx) error) (err error) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	if info.Size() == 0 { // bbolt would try to write to it.
+		return errEmpty
+	}
+
+	// A damaged database can make bbolt panic, or access unmapped memory.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("%v", r)
+		}
+	}()
+
+	db, err := bbolt.Open(file, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
+	if errors.Is(err, berrors.ErrTimeout) {
+		return errLocked
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+
+	return db.View(func(tx *bbolt.Tx) error {
+		if tx.Size() > info.Size() {
+			return fmt.Errorf("it was truncated: %d bytes are left of %d", info.Size(), tx.Size())
+		}
+		return read(tx)
+	})
+}
+
+// each calls visit with the pairs in a bucket, until it returns an error. A bucket that does not
+// exist is empty.
+func each(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) error {
+	b := tx.Bucket([]byte(bucket))
+	if b == nil {
+		return nil
+	}
+
+	var previous []byte
+	return b.ForEach(func(key, value []byte) error {
+		if bytes.Compare(previous, key) >= 0 {
+			return fmt.Errorf("the bucket %q is out of order", bucket)
+		}
+		previous = key
+		return visit(key, value)
+	})
+}
+
+// copyTo copies a file to a new one in a directory, unless that would fill a disk that etcd may use.
+func copyTo(dir, file string) (string, error) {
+	from, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = from.Close() }()
+
+	info, err := from.Stat()
+	if err != nil {
+		return "", err
+	}
+	if space, known := disk.Of(dir); known && space.Free-info.Size() < space.Reserve() {
+		return "", fmt.Errorf("%s: %w: set TMPDIR to another directory", dir, syscall.ENOSPC)
+	}
+
+	to, err := os.CreateTemp(dir, "db")
+	if err != nil {
+		return "", err
+	}
+	_, err = io.Copy(to, from)
+	return to.Name(), errors.Join(err, to.Close())
+}

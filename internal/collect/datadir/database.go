@@ -1,0 +1,157 @@
+package datadir
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Database is the state of an etcd database. The names of its buckets and keys are those in etcd's
+// server/storage/schema/bucket.go.
+type Database struct {
+	File string // where it can be opened
+	// Applied is the last raft entry that was applied to it. etcd 3.4 does not record every entry
+	// that changes no key.
+	Applied   uint64
+	Revision  int64
+	Compacted int64 // Changes up to this revision may have been removed; 0 if none were.
+	// Version is that of the cluster, such as 3.5.0 for every release of 3.5; "" if it is unknown.
+	Version string
+	Members []cluster.ListedMember
+	Alarms  []cluster.Alarm
+}
+
+// The numbers of the fields in a stored change (mvccpb.KeyValue).
+const (
+	keyField      = 1
+	revisionField = 3
+	valueField    = 5
+)
+
+// revisionSize is the size of a revision in a database: its number, an underscore, and the position
+// in its transaction. A further byte marks a deletion.
+const revisionSize = 17
+
+func revisionOf(stored []byte) int64 { return int64(binary.BigEndian.Uint64(stored)) }
+
+// ReadDatabase visits everything in a database, so that it fails if etcd could not read a part. If a
+// running member has locked the file, it reads a copy, which it leaves in the directory work.
+func ReadDatabase(file, work string) (Database, error) {
+	d := Database{File: file, Revision: 1} // etcd begins at 1, but no key says so.
+	err := view(d.File, d.read)
+
+	if errors.Is(err, errLocked) {
+		if d.File, err = copyTo(work, file); err != nil {
+			return Database{}, fmt.Errorf("copy it, because a running member has locked it: %w", err)
+		}
+		err = view(d.File, d.read)
+	}
+	return d, err
+}
+
+func (d *Database) read(tx *bbolt.Tx) error {
+	return tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
+		bucket := string(name)
+		return each(tx, bucket, func(key, value []byte) error { return d.note(bucket, key, value) })
+	})
+}
+
+// alarmTypes are the values of etcdserverpb.AlarmType.
+var alarmTypes = map[uint64]string{1: cluster.NoSpace, 2: cluster.Corrupt}
+
+func (d *Database) note(bucket string, key, value []byte) error {
+	switch bucket {
+	case "key":
+		return d.noteChange(key, value)
+	case "members":
+		return d.noteMember(key, value)
+	case "meta":
+		d.noteMeta(string(key), value)
+	case "cluster":
+		if string(key) == "clusterVersion" {
+			d.Version = string(value)
+		}
+	case "alarm":
+		if alarm, _ := numbers(key); alarmTypes[alarm[2]] != "" {
+			d.Alarms = append(d.Alarms, cluster.Alarm{Member: cluster.ID(alarm[1]), Type: alarmTypes[alarm[2]]})
+		}
+	}
+	return nil
+}
+
+func (d *Database) noteChange(place, change []byte) error {
+	if len(place) < revisionSize {
+		return fmt.Errorf("%x is not a revision", place)
+	}
+
+	revision := revisionOf(place)
+	for f, readable := range wire.Fields(change) {
+		if !readable || (f.Number == revisionField && int64(f.Integer) != revision) {
+			return fmt.Errorf("revision %d cannot be read", revision)
+		}
+	}
+	d.Revision = max(d.Revision, revision)
+	return nil
+}
+
+func (d *Database) noteMember(_, value []byte) error {
+	var m cluster.ListedMember // Its fields have the names that etcd uses.
+	err := json.Unmarshal(value, &m)
+	d.Members = append(d.Members, m)
+	return err
+}
+
+func (d *Database) noteMeta(key string, value []byte) {
+	if len(value) < 8 {
+		return
+	}
+
+	switch key {
+	case "consistent_index":
+		d.Applied = binary.BigEndian.Uint64(value)
+	case "scheduledCompactRev", "finishedCompactRev":
+		// A compaction can remove the last change, if that is a deletion.
+		d.Compacted = max(d.Compacted, revisionOf(value))
+		d.Revision = max(d.Revision, d.Compacted)
+	}
+}
+
+// Members returns the member list in a database, without reading the rest.
+func Members(file string) ([]cluster.ListedMember, error) {
+	var d Database
+	if err := view(file, func(tx *bbolt.Tx) error { return each(tx, "members", d.noteMember) }); err != nil {
+		return nil, fmt.Errorf("read the members in %s: %w", file, err)
+	}
+	return d.Members, nil
+}
+
+// errFound ends a search.
+var errFound = errors.New("found")
+
+// StoresKubernetes reports whether Kubernetes has written to the database in a file.
+func StoresKubernetes(file string) (bool, error) {
+	err := view(file, func(tx *bbolt.Tx) error {
+		return each(tx, "key", func(_, change []byte) error {
+			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
+			if kubernetes.Wrote(key, kubernetes.Parse(value)) {
+				return errFound
+			}
+			return nil
+		})
+	})
+
+	switch {
+	case errors.Is(err, errFound):
+		return true, nil
+	case err != nil:
+		return false, fmt.Errorf("read the keys in %s: %w", file, err)
+	}
+	return false, nil
+}

@@ -1,0 +1,75 @@
+package datadir
+
+import (
+	"bytes"
+	"errors"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+)
+
+// Difference returns a revision that two databases have both reached, and in which they differ. It
+// returns 0 if there is none, as far as compactions have left something to compare.
+func Difference(a, b *Database) (revision int64, err error) {
+	err = view(a.File, func(ofA *bbolt.Tx) error {
+		return view(b.File, func(ofB *bbolt.Tx) error {
+			revision, err = firstNotIn(ofA, ofB, b)
+			if revision == 0 && err == nil {
+				revision, err = firstNotIn(ofB, ofA, a)
+			}
+			return err
+		})
+	})
+	return revision, err
+}
+
+// firstNotIn returns the first revision in ours that the other database should have, and has not or
+// with other content; 0 if there is none.
+func firstNotIn(ours, theirs *bbolt.Tx, other *Database) (revision int64, err error) {
+	changes := theirs.Bucket([]byte("key"))
+	if changes == nil {
+		return 0, nil
+	}
+
+	err = each(ours, "key", func(place, change []byte) error {
+		at, found := revisionOf(place), changes.Get(place)
+		compacted := found == nil && at <= other.Compacted
+		if at > other.Revision || compacted || bytes.Equal(found, change) {
+			return nil
+		}
+		revision = at
+		return errFound
+	})
+	if errors.Is(err, errFound) {
+		err = nil
+	}
+	return revision, err
+}
+
+// Put is one write of a key.
+type Put struct {
+	Revision   int64
+	Key, Value []byte
+}
+
+// LastPuts returns the last n writes up to a revision, the latest first.
+func (d *Database) LastPuts(n int, upTo int64) (puts []Put, err error) {
+	err = view(d.File, func(tx *bbolt.Tx) error {
+		changes := tx.Bucket([]byte("key"))
+		if changes == nil {
+			return nil
+		}
+
+		c := changes.Cursor()
+		for place, change := c.Last(); place != nil && len(puts) < n; place, change = c.Prev() {
+			// A restore with --bump-revision leaves a change without a key.
+			key, value := wire.Find(change, keyField).Bytes, wire.Find(change, valueField).Bytes
+			if len(place) == revisionSize && revisionOf(place) <= upTo && len(key) > 0 {
+				puts = append(puts, Put{Revision: revisionOf(place), Key: bytes.Clone(key), Value: bytes.Clone(value)})
+			}
+		}
+		return nil
+	})
+	return puts, err
+}

@@ -1,0 +1,83 @@
+package datadir
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Write is a raft entry that asks for a change: of keys, leases, users, roles or members. The log
+// does not show whether etcd has rejected it, nor which branch of a transaction it took.
+type Write struct {
+	Index uint64
+	Keys  []string // of a range, the first
+	// Member is the one that it adds, promotes or removes, or 0. A learner neither votes nor is removed.
+	Member         cluster.ID
+	Votes, Removed bool
+}
+
+// The numbers of types and fields in raftpb/raft.proto of etcd's raft, and in raft_internal.proto and
+// rpc.proto of etcd's api/etcdserverpb.
+const (
+	entryConfChange = 1
+
+	addVoter     = 0
+	removeMember = 1
+	updateMember = 2
+
+	requestPut, requestDelete, requestTxn = 4, 5, 6
+	requestGrant, requestRevoke           = 8, 9
+	requestLogin                          = 1012
+	firstAuthRequest, lastAuthRequest     = 1000, 1299
+
+	txnSuccess, txnFailure = 2, 3
+	opPut, opDelete, opTxn = 2, 3, 4
+)
+
+// appendWrite appends an entry, unless it is one of those that etcd writes for itself.
+func appendWrite(writes []Write, index, entryType uint64, request []byte) []Write {
+	w := Write{Index: index}
+	if entryType == entryConfChange {
+		if change, _ := numbers(request); change[2] != updateMember {
+			w.Member, w.Votes, w.Removed = cluster.ID(change[3]), change[2] == addVoter, change[2] == removeMember
+		}
+		return append(writes, w)
+	}
+
+	for f := range wire.Fields(request) {
+		switch n := f.Number; {
+		case n == 1, n == 2: // Only requests of the API v2 set these. With them, members publish their names.
+			return writes
+		case n == requestPut, n == requestDelete:
+			w.Keys = []string{string(wire.Find(f.Bytes, keyField).Bytes)}
+		case n == requestTxn:
+			w.Keys = keysOfTxn(f.Bytes)
+		case n == requestGrant, n == requestRevoke:
+		case n >= firstAuthRequest && n <= lastAuthRequest && n != requestLogin:
+		default:
+			continue
+		}
+		return append(writes, w)
+	}
+	return writes
+}
+
+// keysOfTxn returns the keys that a transaction, and those within it, may write.
+func keysOfTxn(txn []byte) (keys []string) {
+	for pending := [][]byte{txn}; len(pending) > 0; pending = pending[1:] {
+		for branch := range wire.Fields(pending[0]) {
+			if branch.Number != txnSuccess && branch.Number != txnFailure {
+				continue
+			}
+
+			for op := range wire.Fields(branch.Bytes) {
+				switch op.Number {
+				case opPut, opDelete:
+					keys = append(keys, string(wire.Find(op.Bytes, keyField).Bytes))
+				case opTxn:
+					pending = append(pending, op.Bytes)
+				}
+			}
+		}
+	}
+	return keys
+}

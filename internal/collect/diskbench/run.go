@@ -1,0 +1,187 @@
+// Package diskbench measures whether a disk is fast enough for etcd. It writes as etcd's
+// write-ahead log (WAL) does: it preallocates a segment, appends to it, and syncs after every
+// record, with the same system calls.
+package diskbench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// Defaults of a Config.
+const (
+	DefaultDuration = 30 * time.Second
+	DefaultTimeout  = 5 * time.Second
+	DefaultP99      = 10 * time.Millisecond // what etcd recommends
+)
+
+const (
+	// pollInterval is how often the writer is checked for a call that hangs.
+	pollInterval = 100 * time.Millisecond
+	// interruptGrace is how long the writer gets to remove its segment after an interrupt.
+	interruptGrace = time.Second
+)
+
+// Config describes a run. All durations must be positive.
+type Config struct {
+	Dir      string
+	Duration time.Duration
+	Timeout  time.Duration // of each call; one that takes longer ends the run
+	P99      time.Duration // the maximum 99th percentile of syncs that passes
+	Force    bool          // run even on the disk of a running member
+
+	Warn     func(text string)                        // is called before the first write
+	Progress func(syncs int64, elapsed time.Duration) // is called ten times a second
+
+	sync func(*os.File) error // replaces fdatasync in tests
+}
+
+// Run measures the disk with c.Dir. If it is interrupted or a call fails, it returns the results
+// so far with the error. The report has no Schema if the measurement did not begin.
+func Run(ctx context.Context, c Config) (Report, error) {
+	if c.sync == nil {
+		c.sync = fileutil.Fdatasync
+	}
+
+	target, err := textfile.Await(ctx, func() (volume, error) {
+		return textfile.Promptly(c.Dir, func() (volume, error) { return inspect(c.Dir) })
+	})
+	if err != nil {
+		return Report{}, err
+	}
+
+	// The search has no time limit, because it takes seconds on a host with many open files.
+	found, err := textfile.Await(ctx, func() (neighbours, error) { return findMembers(c.Dir), nil })
+	if err != nil {
+		return Report{}, err
+	}
+	warnings, err := c.admit(target, found)
+	if err != nil {
+		return Report{}, err
+	}
+
+	files, warning := newSegments(c.Dir, target)
+	if warning != "" {
+		warnings = append(warnings, warning)
+	}
+	for _, text := range warnings {
+		c.Warn(text)
+	}
+
+	w := newWriter(c, files)
+	err = w.supervise(ctx)
+	r := w.report()
+	if err != nil && r.Sync.Count == 0 && r.Unfinished == nil {
+		return Report{}, err
+	}
+
+	r.FileSystem, r.InMemory, r.Warnings = target.fileSystem, target.inMemory, warnings
+	if err != nil {
+		r.Interrupted, r.Stopped = ctx.Err() != nil, err.Error()
+	}
+	r.judge(c.P99)
+	return r, err
+}
+
+// volume describes the file system with the directory.
+type volume struct {
+	fileSystem string // its type; empty if unknown
+	inMemory   bool   // a sync reaches no disk
+}
+
+// inspect checks that a benchmark can run in the directory.
+func inspect(dir string) (volume, error) {
+	info, err := os.Stat(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return volume{}, fmt.Errorf("%q does not exist: name a directory on the disk that you want to measure", dir)
+	case err != nil:
+		return volume{}, err
+	case !info.IsDir():
+		return volume{}, fmt.Errorf("%q is not a directory: name a directory on the disk that you want to measure", dir)
+	}
+
+	// A user who cannot write there should not first be advised to add --force.
+	if err := disk.Writable(dir + "/.etcd-monitor-benchmark"); err != nil {
+		return volume{}, fmt.Errorf("cannot write to the directory: %w", err)
+	}
+	return volumeOf(dir), nil
+}
+
+// neighbours is the result of the search for members that use the same disk.
+type neighbours struct {
+	members   []string // a description of each
+	elsewhere []string // the members of this host that use other disks
+	unchecked []string // the reasons why there may be others
+}
+
+// admit returns the warnings about a run, or an error if it could harm a member.
+func (c Config) admit(target volume, found neighbours) ([]string, error) {
+	const risk = "The benchmark would slow it down and could cause elections. " +
+		"Stop the member first, or add --force if it does not lead and the other members are healthy"
+	warnings := []string{}
+
+	if len(found.members) > 0 {
+		text := fmt.Sprintf("a running etcd member uses the disk of %q: %s", c.Dir, summary(found.members))
+		if !c.Force {
+			return nil, fmt.Errorf("%s\n%s", text, risk)
+		}
+		warnings = append(warnings, text+"; each slows down the other")
+	}
+
+	if len(found.members) == 0 && len(found.elsewhere) > 0 {
+		warnings = append(warnings, fmt.Sprintf("a running etcd member does not use the disk of %q, so the result is not about its disk: %s", c.Dir, summary(found.elsewhere)))
+	}
+	if len(found.members) == 0 && len(found.unchecked) > 0 {
+		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, summary(found.unchecked))
+		if wal := walAround(c.Dir); wal != "" && !c.Force {
+			return nil, fmt.Errorf("%s\n%q is the log of a member, which may be running. %s", text, wal, risk)
+		}
+		warnings = append(warnings, text)
+	}
+
+	switch {
+	case target.inMemory:
+		warnings = append(warnings, fmt.Sprintf("%q is in memory (%s): its syncs reach no disk, and etcd would lose its data in a crash", c.Dir, target.fileSystem))
+	case target.fileSystem == "":
+		warnings = append(warnings, fmt.Sprintf("could not check whether %q is in memory: its file system is unknown", c.Dir))
+	}
+	return warnings, nil
+}
+
+// walAround returns the log of the data directory that dir is or is in, or "".
+func walAround(dir string) string {
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	for {
+		wal := filepath.Join(dir, "member", "wal")
+		if _, err := os.Stat(wal); err == nil {
+			return wal
+		}
+		if dir == filepath.Dir(dir) {
+			return ""
+		}
+		dir = filepath.Dir(dir)
+	}
+}
+
+// summary joins the first few texts.
+func summary(texts []string) string {
+	const shown = 3
+	if len(texts) <= shown {
+		return strings.Join(texts, "; ")
+	}
+	return fmt.Sprintf("%s; and %d more", strings.Join(texts[:shown], "; "), len(texts)-shown)
+}

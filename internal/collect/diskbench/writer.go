@@ -1,0 +1,206 @@
+package diskbench
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+const (
+	// segmentSize is wal.SegmentSizeBytes of etcd.
+	segmentSize = 64_000_000
+	// recordSize is the size of a write in the usual test with fio, so that results are comparable.
+	recordSize = 2300
+)
+
+// The calls of the writer, as they are named in reports.
+const (
+	callCreate      = "create"
+	callPreallocate = "preallocate"
+	callWrite       = "write"
+	callSync        = "sync"
+	callRemove      = "remove"
+)
+
+// writer writes the log in a goroutine of its own, because nothing can interrupt a call that hangs.
+type writer struct {
+	config  Config
+	files   *segments
+	started time.Time
+
+	mu           sync.Mutex // guards the fields below
+	syncs        *histogram
+	longestWrite time.Duration
+	call         string // the one in progress, or empty
+	callStarted  time.Time
+	abandoned    bool
+}
+
+func newWriter(c Config, files *segments) *writer {
+	return &writer{config: c, files: files, started: time.Now(), syncs: newHistogram()}
+}
+
+// supervise runs the writer until it is done, ctx ends, or one of its calls hangs. A call that
+// hangs is a result and no error.
+func (w *writer) supervise(ctx context.Context) error {
+	writing, stop := context.WithTimeout(ctx, w.config.Duration)
+	defer stop()
+	done := make(chan error, 1)
+	go func() { done <- w.writeLog(writing) }()
+
+	poll := time.NewTicker(pollInterval)
+	defer poll.Stop()
+	for ctx.Err() == nil {
+		select {
+		case err := <-done:
+			return errors.Join(err, context.Cause(ctx))
+		case <-ctx.Done():
+		case <-poll.C:
+			syncs, abandoned := w.abandonIfHung()
+			if abandoned {
+				return nil
+			}
+			w.config.Progress(syncs, time.Since(w.started))
+		}
+	}
+
+	select {
+	case err := <-done:
+		return errors.Join(err, context.Cause(ctx))
+	case <-time.After(interruptGrace):
+		return context.Cause(ctx)
+	}
+}
+
+// abandonIfHung freezes the results if the call in progress has exceeded the timeout, so that
+// the report names it even if it returns now. It also returns the number of syncs.
+func (w *writer) abandonIfHung() (syncs int64, abandoned bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.abandoned = w.call != "" && time.Since(w.callStarted) > w.config.Timeout
+	return w.syncs.count(), w.abandoned
+}
+
+// writeLog fills segments until ctx ends. Only one exists at a time.
+func (w *writer) writeLog(ctx context.Context) (err error) {
+	defer w.files.close()
+	for err == nil && ctx.Err() == nil {
+		var segment *os.File
+		err = w.timed(callCreate, func() (err error) {
+			segment, err = w.files.create()
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		err = w.fill(ctx, segment)
+		err = errors.Join(err, w.timed(callRemove, func() error { return w.files.remove(segment) }))
+	}
+	return err
+}
+
+// fill appends records to a new segment until it is full or ctx ends.
+func (w *writer) fill(ctx context.Context, segment *os.File) error {
+	err := w.timed(callPreallocate, func() error {
+		if err := checkSpace(disk.Of(w.config.Dir)); err != nil {
+			return err
+		}
+		return fileutil.Preallocate(segment, segmentSize, true)
+	})
+	if err != nil {
+		return err
+	}
+
+	record := make([]byte, recordSize)
+	for size := recordSize; size <= segmentSize && ctx.Err() == nil; size += recordSize {
+		// Storage that compresses or deduplicates would be too fast with repeated bytes.
+		_, _ = rand.Read(record) // it never fails
+
+		err := w.timed(callWrite, func() error {
+			_, err := segment.Write(record)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if err := w.timed(callSync, func() error { return w.config.sync(segment) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSpace returns an error unless a segment leaves enough space for other programs.
+func checkSpace(space disk.Space, known bool) error {
+	switch {
+	case !known:
+		return errors.New("the free space is unknown")
+	case space.Free < segmentSize+space.Reserve():
+		return fmt.Errorf("not enough space: %s are free, but the benchmark needs %s and leaves %s for other programs",
+			cluster.Bytes(float64(space.Free)), cluster.Bytes(segmentSize), cluster.Bytes(float64(space.Reserve())))
+	}
+	return nil
+}
+
+// timed makes a call and records how long it took, if a write to etcd would wait for it.
+func (w *writer) timed(call string, do func() error) error {
+	w.mu.Lock()
+	if !w.abandoned {
+		w.call, w.callStarted = call, time.Now()
+	}
+	w.mu.Unlock()
+
+	started := time.Now()
+	err := do()
+	took := time.Since(started)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.abandoned {
+		return err
+	}
+
+	w.call = ""
+	switch {
+	case err != nil:
+		if inFile, ok := errors.AsType[*fs.PathError](err); ok {
+			err = inFile.Err // the name of the segment means nothing to the user
+		}
+		return fmt.Errorf("cannot %s a file in %q: %w", call, w.config.Dir, err)
+	case call == callSync:
+		w.syncs.add(took)
+	case call == callWrite: // etcd creates and removes segments in the background
+		w.longestWrite = max(w.longestWrite, took)
+	}
+	return nil
+}
+
+// report returns what has been measured so far, without a verdict.
+func (w *writer) report() Report {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	r := Report{
+		Schema: Schema, Directory: w.config.Dir, Started: w.started, Duration: time.Since(w.started).Seconds(),
+		RecordSize: recordSize, SegmentSize: segmentSize, Sync: w.syncs.distribution(),
+	}
+	r.Throughput = float64(r.Sync.Count) / r.Duration
+	if w.longestWrite > 0 {
+		r.LongestWrite = new(w.longestWrite.Seconds())
+	}
+	if w.call != "" {
+		r.Unfinished = &Unfinished{Call: w.call, Seconds: time.Since(w.callStarted).Seconds()}
+	}
+	return r
+}

@@ -1,0 +1,176 @@
+package etcd
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// HealthKey is read to confirm that there is a quorum; it need not exist. etcdctl
+// endpoint health reads the same key, so a role created for that works here too.
+const HealthKey = "health"
+
+// ErrNoIdentity is the error for a response that no member of etcd would send. An empty message
+// decodes as any response, with 0 in every field.
+var ErrNoIdentity = status.Error(codes.Internal, cluster.NoIdentity)
+
+// Identified returns the error of a call, or ErrNoIdentity if its response names no member.
+func Identified(response interface{ GetHeader() *pb.ResponseHeader }, err error) error {
+	if err == nil && response.GetHeader().GetMemberId() == 0 {
+		return ErrNoIdentity
+	}
+	return err
+}
+
+// retryPause is the wait before repeating a read that an election ended.
+const retryPause = 20 * time.Millisecond
+
+// LeaderChanged reports whether an election ended the call. Such a call may be
+// repeated; otherwise it would still be waiting.
+func LeaderChanged(text string) bool { return strings.Contains(text, "leader changed") }
+
+// Status calls Maintenance.Status. Exactly one result is nil.
+func (c *Conn) Status(ctx context.Context) (*cluster.Status, *cluster.Failure) {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
+	defer cancel()
+	return c.StatusUntil(ctx)
+}
+
+// StatusUntil is like Status, but the caller sets the deadline.
+func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failure) {
+	var resp *pb.StatusResponse
+	start := time.Now()
+	err := c.Call(ctx, func(ctx context.Context) (err error) {
+		start = time.Now()
+		resp, err = c.Maintenance.Status(ctx, &pb.StatusRequest{})
+		return err
+	})
+	if err != nil {
+		return nil, c.explain(c.Failure(err, start))
+	}
+	st, problem := statusOf(resp, time.Since(start))
+	if problem != "" {
+		return nil, &cluster.Failure{Reason: cluster.ReasonInvalid, Text: problem, After: time.Since(start)}
+	}
+	return &st, nil
+}
+
+// Member returns the ID of the member that answers, 0 if it does not reveal it. It does
+// not log in, which would cost the cluster a raft proposal, but uses the token of another
+// connection to the same address.
+func (c *Conn) Member(ctx context.Context, other *Conn) cluster.ID {
+	resp, err := c.Maintenance.Status(other.authorize(ctx), &pb.StatusRequest{})
+	if err != nil {
+		return 0
+	}
+	return cluster.ID(resp.GetHeader().GetMemberId())
+}
+
+// ConfirmingRead makes a linearizable Range that counts one key. If it is served,
+// there is a quorum. The caller sets the deadline.
+func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
+	since := time.Now() // the waiting time of a retried read counts from the first try
+	var sent time.Time  // the first try, after any login
+
+	for {
+		var resp *pb.RangeResponse
+		start := time.Now()
+		err := c.Call(ctx, func(ctx context.Context) (err error) {
+			start = time.Now()
+			resp, err = c.KV.Range(ctx, &pb.RangeRequest{Key: []byte(HealthKey), CountOnly: true})
+			return err
+		})
+		if sent.IsZero() {
+			sent = start
+		}
+
+		if err == nil {
+			read := served(resp, time.Since(sent))
+			read.LoginUnused = read.Outcome == cluster.ReadServed && c.login.unused()
+			return read
+		}
+
+		f := c.explain(c.Failure(err, since))
+		switch {
+		case ctx.Err() != nil:
+			f.Reason = cluster.ReasonTimeout // we stopped waiting
+		case LeaderChanged(f.Text):
+			if background.Sleep(ctx, retryPause) {
+				continue
+			}
+			f.Reason = cluster.ReasonTimeout
+		case strings.Contains(f.Text, "not supported for learner"):
+			return cluster.Read{Outcome: cluster.ReadNotApplicable, Took: time.Since(sent)}
+		case f.Reason == cluster.ReasonDenied:
+			// etcd checks the permission only after the read index is confirmed.
+			return cluster.Read{Outcome: cluster.ReadDenied, Took: time.Since(sent)}
+		}
+		return cluster.Read{Outcome: cluster.ReadFailed, Failure: *f, Took: time.Since(sent)}
+	}
+}
+
+func served(resp *pb.RangeResponse, took time.Duration) cluster.Read {
+	h := resp.GetHeader()
+	if problem := headerProblem(h, h.GetRaftTerm()); problem != "" {
+		return cluster.Read{Outcome: cluster.ReadFailed, Took: took, Failure: cluster.Failure{
+			Reason: cluster.ReasonInvalid, Text: problem, After: took,
+		}}
+	}
+	r := cluster.Read{
+		Outcome: cluster.ReadServed, Took: took, Term: h.GetRaftTerm(),
+		From: cluster.Identity{Cluster: cluster.ID(h.GetClusterId()), Member: cluster.ID(h.GetMemberId())},
+	}
+	if h.GetRevision() > 0 {
+		r.Revision = cluster.Known(h.GetRevision())
+	}
+	return r
+}
+
+// MemberList makes a serializable request for the member list: it is answered
+// without a quorum and costs no proposal. Members beyond the limit are only
+// counted.
+func (c *Conn) MemberList(ctx context.Context, limit int) (cluster.MemberList, *cluster.Failure) {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
+	defer cancel()
+	start := time.Now()
+	resp, err := Ask(ctx, c, c.Cluster.MemberList, &pb.MemberListRequest{Linearizable: false})
+	if err != nil {
+		return cluster.MemberList{}, c.explain(c.Failure(err, start))
+	}
+	if resp.GetHeader().GetMemberId() == 0 && len(resp.GetMembers()) == 0 {
+		return cluster.MemberList{}, c.Failure(ErrNoIdentity, start)
+	}
+	l := membersOf(resp, limit)
+	l.Endpoint = c.URL
+	return l, nil
+}
+
+// HashKV returns the hash of the member's keyspace at that revision. The member
+// reads the whole keyspace for it, and applies nothing meanwhile.
+func (c *Conn) HashKV(ctx context.Context, revision int64) (cluster.Hash, error) {
+	resp, err := Ask(ctx, c, c.Maintenance.HashKV, &pb.HashKVRequest{Revision: revision})
+	return cluster.Hash{
+		Member: cluster.ID(resp.GetHeader().GetMemberId()), Hash: resp.GetHash(),
+		Revision: revision, CompactRevision: resp.GetCompactRevision(),
+	}, Identified(resp, err)
+}
+
+// explain adds to an authentication failure why our last login failed, or why there was none.
+func (c *Conn) explain(f *cluster.Failure) *cluster.Failure {
+	if f.Reason == cluster.ReasonAuth && c.withheld {
+		f.Text = "no password is sent to " + c.URL + ", which was discovered and does not use TLS: add it to the endpoints (--endpoints)"
+	}
+	if f.Reason == cluster.ReasonAuth && c.login != nil {
+		if err := c.login.lastErr(); err != nil {
+			f.Text = shorten(f.Text + ": " + err.Error())
+		}
+	}
+	return f
+}

@@ -1,0 +1,210 @@
+package etcd
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+const (
+	// certificateRefresh: connections live for months, and a renewed certificate
+	// shows only in a new handshake.
+	certificateRefresh = 5 * time.Minute
+	// peerRefresh: a member logs "rejected connection on peer endpoint" at each handshake
+	// without a client certificate, so the peers' certificates are checked less often
+	// until one of them expires within peerSoon.
+	peerRefresh = time.Hour
+	peerSoon    = 7 * 24 * time.Hour
+	// maxChain bounds how many certificates of one server are kept.
+	maxChain = 8
+)
+
+// handshakeLimiter spreads the handshakes of all clusters that only look at certificates. With RSA, each takes
+// milliseconds of CPU: a thousand within seconds would make the calls to healthy members time out.
+var handshakeLimiter = rate.NewLimiter(20, 50)
+
+// certificates holds the certificates last seen.
+type certificates struct {
+	mu         sync.Mutex // guards the fields below
+	byEndpoint map[string]presented
+	// unseen has the last failure at each peer URL that has not presented a certificate yet.
+	unseen map[string]cluster.Failure
+	files  []cluster.Certificate
+	read   time.Time // when files were last read and the handshakes last repeated
+}
+
+// presented are the certificates from the last handshake with an endpoint.
+type presented struct {
+	at    time.Time
+	chain []cluster.Certificate
+}
+
+// fresh reports whether a peer's certificates need no check yet.
+func (p presented) fresh(now time.Time) bool {
+	return now.Sub(p.at) < peerRefresh && !slices.ContainsFunc(p.chain, func(c cluster.Certificate) bool { return c.NotAfter.Before(now.Add(peerSoon)) })
+}
+
+// record records the chain that an endpoint presented in a handshake, trusted or
+// not. kind is that of its first certificate, which should be valid for host.
+func (t *trust) record(endpoint, kind, host string, chain []*x509.Certificate) {
+	var certs []cluster.Certificate
+	for i, x := range chain[:min(len(chain), maxChain)] {
+		if i == 1 {
+			kind += "_chain"
+		}
+		certs = append(certs, certificateOf(x, cluster.Certificate{Endpoint: endpoint, Kind: kind}))
+	}
+	if len(certs) > 0 {
+		t.inspect(&certs[0], host, chain)
+	}
+
+	c := &t.certificates
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byEndpoint == nil {
+		c.byEndpoint = map[string]presented{}
+	}
+	c.byEndpoint[endpoint] = presented{time.Now(), certs}
+	delete(c.unseen, endpoint)
+}
+
+// recordFailure records why a handshake with a peer URL failed, unless its certificate is known anyway.
+func (c *certificates) recordFailure(endpoint string, f *cluster.Failure) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, seen := c.byEndpoint[endpoint]; seen {
+		return
+	}
+
+	if c.unseen == nil {
+		c.unseen = map[string]cluster.Failure{}
+	}
+	c.unseen[endpoint] = *f
+}
+
+// UnseenPeers returns the peer URLs whose certificates could not be read, with the reasons.
+func (d *Dialer) UnseenPeers() map[string]cluster.Failure {
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	defer certs.mu.Unlock()
+	return maps.Clone(certs.unseen)
+}
+
+func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certificate {
+	c.Subject, c.NotAfter = cluster.SafeLabel(x.Subject.String()), x.NotAfter
+	c.KeyID = shortKeyID(x.SubjectKeyId)
+	return c
+}
+
+// Certificates returns the certificates last seen. If one endpoint or file has
+// several with the same subject, only the one that expires first is returned.
+func (d *Dialer) Certificates() []cluster.Certificate {
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	all := slices.Clone(certs.files)
+	for _, p := range certs.byEndpoint {
+		all = append(all, p.chain...)
+	}
+	certs.mu.Unlock()
+	slices.SortFunc(all, func(a, b cluster.Certificate) int {
+		return cmp.Or(strings.Compare(a.Endpoint, b.Endpoint), strings.Compare(a.File, b.File),
+			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Subject, b.Subject), a.NotAfter.Compare(b.NotAfter))
+	})
+	return slices.CompactFunc(all, func(a, b cluster.Certificate) bool {
+		return a.Endpoint == b.Endpoint && a.File == b.File && a.Kind == b.Kind && a.Subject == b.Subject
+	})
+}
+
+// RefreshCertificates reads the configured files again and repeats the TLS
+// handshake with these addresses, at most once every certificateRefresh. It
+// returns without waiting for the handshakes. Certificates of other endpoints are
+// dropped.
+func (d *Dialer) RefreshCertificates(addresses []Address) {
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	due := time.Since(certs.read) > certificateRefresh
+	if due {
+		certs.read = time.Now()
+	}
+	certs.mu.Unlock()
+	if !due {
+		return
+	}
+
+	files := d.trust.fileCertificates()
+	certs.mu.Lock()
+	defer certs.mu.Unlock()
+	certs.files = files
+
+	gone := func(url string) bool {
+		return !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
+	}
+	maps.DeleteFunc(certs.byEndpoint, func(url string, _ presented) bool { return gone(url) })
+	maps.DeleteFunc(certs.unseen, func(url string, _ cluster.Failure) bool { return gone(url) })
+
+	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
+		return !Secure(a.URL) || a.Peer && certs.byEndpoint[a.URL].fresh(time.Now())
+	})
+	d.background.Go(func() {
+		for _, a := range addresses {
+			if handshakeLimiter.Wait(d.ctx) == nil {
+				d.background.Go(func() { d.fetchCertificates(a) })
+			}
+		}
+	})
+}
+
+// fetchCertificates opens a connection just for its handshake.
+func (d *Dialer) fetchCertificates(a Address) {
+	ctx, cancel := context.WithTimeout(d.ctx, d.opts.Cluster.DialTimeout)
+	defer cancel()
+	cfg := d.trust.clientConfig(a.URL)
+	if a.Peer {
+		cfg = d.trust.peerConfig(a.URL)
+	}
+	conn, err := d.dialFuncFor(a)(ctx, func() {})
+	if err == nil {
+		err = tls.Client(conn, cfg).HandshakeContext(ctx)
+		_ = conn.Close()
+	}
+	if err == nil {
+		return
+	}
+
+	d.log.Debug("handshake", "endpoint", a.URL, "err", err)
+	if a.Peer { // the other addresses get requests too, whose failures are reported
+		d.trust.certificates.recordFailure(a.URL, &cluster.Failure{Reason: ConnectionReason(err), Text: shorten(err.Error())})
+	}
+}
+
+// fileCertificates reads the certificates in the configured files. A file that
+// cannot be read is skipped; connections report the error.
+func (t *trust) fileCertificates() []cluster.Certificate {
+	return append(certificatesOf(t.files.CertFile, "client"), certificatesOf(t.files.CAFile, "ca")...)
+}
+
+func certificatesOf(file, kind string) []cluster.Certificate {
+	if file == "" {
+		return nil
+	}
+	found, err := textfile.ReadCertificates(file)
+	if err != nil {
+		return nil
+	}
+	var certs []cluster.Certificate
+	for _, x := range found {
+		certs = append(certs, certificateOf(x, cluster.Certificate{File: file, Kind: kind}))
+	}
+	return certs
+}

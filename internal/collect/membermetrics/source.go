@@ -1,0 +1,205 @@
+package membermetrics
+
+import (
+	"compress/gzip"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+const (
+	// maxExposition is the maximum size of a member's metrics after decompression, in bytes. Real
+	// ones have about 200 KiB.
+	maxExposition = 4 << 20
+	// Buffer sizes of a connection. They are small because requests are tiny, and there may be
+	// hundreds of connections.
+	readBuffer, writeBuffer = 4 << 10, 512
+)
+
+var (
+	errTooLong     = fmt.Errorf("the metrics are larger than %d bytes", maxExposition)
+	errNoSource    = errors.New("it is not known where the member serves its metrics")
+	errOtherMember = errors.New("the URL serves the metrics of a different member")
+)
+
+// source is a target with its connections and its latest metrics.
+type source struct {
+	url       string
+	client    func() *http.Client // made on first use: with TLS, conn is usually enough
+	anonymous bool                // only the metrics themselves identify the member
+	scheduled atomic.Bool         // RefreshIdle is reading it
+
+	// The Reader's mu guards what follows.
+	member       cluster.ID // 0 while it is unknown
+	control      etcd.Control
+	conn         *etcd.Conn        // see Target
+	separateConn bool              // the metrics are not served over conn
+	latest       Metrics           // zero before the first attempt to read a digest
+	read         time.Time         // when the digest in latest was read to its end
+	waiting      []chan<- struct{} // callers of identify that wait for the request in progress
+}
+
+// newSource creates the source of a target.
+func (r *Reader) newSource(t Target) *source {
+	s := &source{url: t.URL, member: t.Member, anonymous: t.Member == 0}
+	s.client = sync.OnceValue(func() *http.Client { return r.newClient(s, t.TLS) })
+	return s
+}
+
+// newClient creates the client of a source. It does not follow redirects, which could lead
+// anywhere.
+func (r *Reader) newClient(s *source, secure *tls.Config) *http.Client {
+	d := net.Dialer{Timeout: r.opts.DialTimeout}
+	d.ControlContext = func(ctx context.Context, network, address string, raw syscall.RawConn) error {
+		r.mu.Lock()
+		control := s.control
+		r.mu.Unlock()
+		if control == nil {
+			return nil
+		}
+		return control(ctx, network, address, raw)
+	}
+
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return etcd.DialHost(ctx, &d, network, address)
+	}
+	if network, socket := etcd.Network(s.url); network == "unix" {
+		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return d.DialContext(ctx, network, socket) }
+	}
+
+	return &http.Client{
+		Transport: &http.Transport{
+			DialContext: dial, TLSClientConfig: secure,
+			MaxIdleConnsPerHost: 1, MaxConnsPerHost: 4, IdleConnTimeout: 90 * time.Second,
+			DisableCompression: true, // compressing costs etcd a third more CPU
+			// Without TLS, a connection is cheaper to open than to keep: that takes two
+			// goroutines and their buffers for each of perhaps a thousand members. With TLS, each
+			// handshake would cost both sides a millisecond.
+			DisableKeepAlives: secure == nil,
+			ReadBufferSize:    readBuffer, WriteBufferSize: writeBuffer, MaxResponseHeaderBytes: 64 << 10,
+			ResponseHeaderTimeout: r.opts.Timeout,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error {
+			return http.ErrUseLastResponse
+		},
+	}
+}
+
+// open requests the metrics. The body is limited in size and must be closed.
+func (r *Reader) open(ctx context.Context, s *source) (io.ReadCloser, error) {
+	u, err := url.JoinPath(etcd.HTTP(s.url), "metrics")
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	resp, err := r.request(s, req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		defer func() { _ = resp.Body.Close() }()
+		return nil, rejection(u, resp)
+	}
+
+	body := resp.Body
+	if resp.Header.Get("Content-Encoding") == "gzip" { // although we did not request it
+		z, err := gzip.NewReader(body)
+		if err != nil {
+			_ = body.Close()
+			return nil, err
+		}
+		return &limitedBody{r: z, c: body, left: maxExposition}, nil
+	}
+	return &limitedBody{r: body, c: body, left: maxExposition}, nil
+}
+
+// request sends a request for the metrics: over the connection for gRPC if that is possible, so that
+// a monitor needs only one connection to each member.
+func (r *Reader) request(s *source, req *http.Request) (*http.Response, error) {
+	r.mu.Lock()
+	conn := s.conn
+	if s.separateConn || !etcd.Secure(s.url) {
+		conn = nil
+	}
+	r.mu.Unlock()
+	if conn == nil {
+		return s.client().Do(req)
+	}
+	resp, err := conn.Get(req.Context(), req.URL.Path)
+	if err != nil || resp.StatusCode == http.StatusOK {
+		return resp, err
+	}
+	_ = resp.Body.Close() // etcd 3.6 can serve them on another port, and a proxy may know only gRPC
+	r.mu.Lock()
+	s.separateConn = true
+	r.mu.Unlock()
+	return s.client().Do(req)
+}
+
+// limitedBody is a body that returns an error when it exceeds its size limit.
+type limitedBody struct {
+	r    io.Reader
+	c    io.Closer
+	left int
+}
+
+func (l *limitedBody) Read(p []byte) (int, error) {
+	if l.left <= 0 {
+		return 0, errTooLong
+	}
+	n, err := l.r.Read(p[:min(len(p), l.left)])
+	l.left -= n
+	return n, err
+}
+
+func (l *limitedBody) Close() error { return l.c.Close() }
+
+// parsingBody is a response body that is parsed while the caller reads it. The result is dropped
+// unless the caller reads to the end.
+type parsingBody struct {
+	body   io.ReadCloser
+	cancel context.CancelFunc
+	parser *parser // nil after the end or an error
+	done   func(exposition)
+}
+
+func (s *parsingBody) Read(p []byte) (int, error) {
+	n, err := s.body.Read(p)
+	if s.parser == nil {
+		return n, err
+	}
+	if _, broken := s.parser.Write(p[:n]); broken != nil {
+		s.parser = nil
+		return n, err
+	}
+	if err == io.EOF {
+		if e, invalid := s.parser.finish(); invalid == nil {
+			s.done(e)
+		}
+	}
+	if err != nil {
+		s.parser = nil
+	}
+	return n, err
+}
+
+func (s *parsingBody) Close() error {
+	defer s.cancel()
+	return s.body.Close()
+}

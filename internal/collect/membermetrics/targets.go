@@ -1,0 +1,56 @@
+package membermetrics
+
+import (
+	"crypto/tls"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Target is the location of one member's metrics.
+type Target struct {
+	URL    string      // without the path /metrics
+	Member cluster.ID  // 0 if only the metrics themselves identify the member
+	TLS    *tls.Config // nil for http
+	// Conn is a connection to the same address, for gRPC. With TLS, the metrics are read over it,
+	// if the member serves them there; nil for none.
+	Conn *etcd.Conn
+	// Control can reject an address before a connection is made, like the field of net.Dialer; nil
+	// accepts all.
+	Control etcd.Control
+}
+
+// Targets returns the configured metrics URLs of the cluster or, if there are none, the
+// client URL of each member that has answered. The dialer provides the TLS configuration.
+func Targets(c config.Cluster, from []observe.MemberEndpoint, dialer *etcd.Dialer) []Target {
+	var targets []Target
+	for _, u := range c.MetricsURLs {
+		targets = append(targets, Target{URL: u, TLS: dialer.TLSConfig(u)})
+	}
+	if len(targets) > 0 {
+		return targets
+	}
+	for _, e := range from {
+		targets = append(targets, Target{URL: e.URL, Member: e.Member, TLS: dialer.TLSConfig(e.URL), Conn: e.Conn, Control: e.Control()})
+	}
+	return targets
+}
+
+// FollowMembers updates the targets with the members that an observer of the cluster has found.
+func (r *Reader) FollowMembers(c config.Cluster, o *observe.Observer) {
+	r.following.Lock()
+	defer r.following.Unlock()
+	r.Follow(Targets(c, o.Members(), o.Dialer()), o.MemberIDs())
+}
+
+// QuotaMissing reports for each member whether its Status lacks the space quota. The result
+// is meant for RefreshQuotas.
+func QuotaMissing(from []observe.MemberEndpoint) map[cluster.ID]bool {
+	missing := make(map[cluster.ID]bool, len(from))
+	for _, e := range from {
+		missing[e.Member] = e.QuotaMissing
+	}
+	return missing
+}

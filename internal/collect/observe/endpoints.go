@@ -1,0 +1,205 @@
+package observe
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// endpoint is one address with its connection, and the facts about the member
+// that answers there.
+type endpoint struct {
+	*etcd.Conn
+	wanted cluster.ID // the member that advertises this address; 0 for a configured endpoint
+	flight inFlight
+	// unanswered is how long the member has been alive without returning its Status, as a time.Duration.
+	unanswered atomic.Int64
+
+	// Guarded by the observer's mu.
+	rounds  int  // running rounds that use this endpoint
+	retired bool // no further round will use it
+	// standby is set if the member has a configured endpoint, which is dead. Rounds use this one only
+	// once it has led to the member.
+	standby bool
+
+	mu              sync.Mutex       // guards the fields below
+	last            cluster.Identity // the member that answered last; zero if it keeps changing
+	identified      time.Time        // start of the round that last identified the member
+	former          cluster.ID       // the cluster that answered before last.Cluster
+	balanced        bool             // different members answer here
+	balancerChecked bool             // see detectBalancers
+	mixedRounds     int              // consecutive rounds in which two members answered on one connection
+	// scattered is set if a proxy balances each call. A connection that breaks within a
+	// round looks the same, but only once.
+	scattered bool
+	learner   bool
+	search    search // for the member that advertises the address
+	// quotaMissing is set if the member's Status does not include its quota.
+	quotaMissing bool
+	lastRead     time.Time // when a round's confirming read was sent
+}
+
+func (c *Observer) dial(a etcd.Address, wanted cluster.ID) (*endpoint, error) {
+	a.Loopback = c.allowLoopback.Load()
+	conn, err := c.dialer.Dial(a)
+	if err != nil {
+		return nil, err
+	}
+	return &endpoint{Conn: conn, wanted: wanted}, nil
+}
+
+// SetEndpoints replaces the configured endpoints with these canonical URLs.
+// Endpoints that stay keep their connections. On an error nothing changes.
+func (c *Observer) SetEndpoints(urls []string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return nil
+	}
+
+	var next, fresh []*endpoint
+	var errs []error
+	for _, u := range urls {
+		if i := slices.IndexFunc(c.endpoints, func(e *endpoint) bool { return !e.Advertised && e.URL == u }); i >= 0 {
+			next = append(next, c.endpoints[i])
+			continue
+		}
+		e, err := c.dial(etcd.Address{URL: u}, 0)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		next, fresh = append(next, e), append(fresh, e)
+	}
+	if len(errs) > 0 {
+		for _, e := range fresh {
+			e.Close()
+		}
+		return errors.Join(errs...)
+	}
+
+	c.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
+	c.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
+	for _, e := range c.endpoints {
+		switch {
+		case e.Advertised:
+			next = append(next, e)
+		case !slices.Contains(next, e):
+			c.retire(e)
+		}
+	}
+	c.endpoints = next
+	return nil
+}
+
+// retire closes an endpoint that no further round will use, as soon as the
+// running rounds that use it are over. The caller holds mu.
+func (c *Observer) retire(e *endpoint) {
+	e.retired = true
+	if e.rounds == 0 {
+		e.Close()
+	}
+}
+
+// release ends a round's use of its endpoints.
+func (c *Observer) release(asked []*question) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, q := range asked {
+		q.e.rounds--
+		if q.e.rounds == 0 && q.e.retired {
+			q.e.Close()
+		}
+	}
+}
+
+// learn keeps what the next round builds on: the leader, the member list, and
+// which endpoint leads to which member.
+func (c *Observer) learn(r *round, v cluster.Verdict) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return
+	}
+
+	c.claim = v.Leader
+	if len(v.ClusterIDs) > 1 {
+		c.rivals = v.ClusterIDs
+	}
+
+	m := v.Membership()
+	newer := m.Confirmed && !r.start.Before(c.listed) // rounds may end out of order
+	if newer {
+		c.list, c.listed = m.List, r.start
+		for _, l := range r.lists {
+			if l.Cluster == m.Main && l.Contains(l.From) {
+				c.lister = l.Endpoint
+			}
+		}
+	}
+	if len(m.List) > 0 && (newer || c.list == nil) {
+		c.peers = m.List
+	}
+
+	for _, q := range r.asked {
+		q.e.remember(q.answer, r.start, c.list)
+		if q.e.Advertised {
+			c.searches[memberURL{q.e.wanted, q.e.URL}] = q.e.searched()
+		}
+	}
+
+	if newer {
+		c.forget(m)
+	}
+	c.searchMembers()
+}
+
+// remember records which member answers at the endpoint. If the member changes
+// while the previous one still belongs to the cluster, as far as we know, there
+// is a load balancer behind the endpoint. When such an endpoint does not answer,
+// that does not mean that any particular member is down.
+func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.ListedMember) {
+	id := a.Identity()
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.search.record(a)
+	if id.Member == 0 || at.Before(e.identified) {
+		return // from a round that ended late: the previous member would look like a second one
+	}
+	e.identified = at
+
+	if a.Status != nil && a.Read.From.Member != 0 {
+		e.mixedRounds++
+		if a.Read.From == id {
+			e.mixedRounds = 0
+		}
+		e.scattered = e.scattered || e.mixedRounds == 2
+	}
+
+	e.learner = a.Status != nil && a.Status.IsLearner
+	e.quotaMissing = a.Status != nil && !a.Status.Quota.OK
+	if a.Read.Confirmed() {
+		e.lastRead = at
+	}
+
+	switch {
+	case e.balanced:
+	case a.Balanced && a.Read.From.Cluster == id.Cluster:
+		e.balanced, e.last = true, cluster.Identity{}
+	case e.last.Member == 0 || e.last == id:
+		e.last = id
+	case e.last.Cluster != id.Cluster:
+		e.former, e.last = e.last.Cluster, id // not a load balancer: that would have a single cluster behind it
+	case len(list) == 0, slices.ContainsFunc(list, func(m cluster.ListedMember) bool { return m.ID == e.last.Member }):
+		e.balanced, e.last = true, cluster.Identity{}
+	default:
+		e.last = id // the previous member was replaced
+	}
+}

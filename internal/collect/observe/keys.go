@@ -1,0 +1,60 @@
+package observe
+
+import (
+	"context"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// watchPause is the wait between the end of one watch and the start of the next,
+// on another member.
+const watchPause = time.Second
+
+// KeyChange is a key that was written or deleted.
+type KeyChange struct {
+	Key     string // remote input
+	Deleted bool
+}
+
+// WatchKeys calls handle with the changes to keys with the prefix, in order, from
+// now until ctx ends. If a member goes away the watch continues on the next one,
+// and misses only what etcd has compacted meanwhile.
+func (c *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
+	var next etcd.Position
+	watch := request{subject: cluster.SubjectWatch, where: prefix}
+	defer c.misses.note(watch, nil)
+	deliver := func(events []*mvccpb.Event) {
+		c.misses.note(watch, nil)
+		if len(events) > 0 {
+			handle(changesOf(events))
+		}
+	}
+
+	for turn := 0; ctx.Err() == nil; turn++ {
+		if members := c.targets(); len(members) > 0 {
+			var err error
+			e := members[turn%len(members)]
+			next, err = e.Watch(ctx, prefix, next, deliver)
+			if ctx.Err() == nil {
+				c.misses.note(watch, e.Failure(err, time.Now()))
+			}
+			c.opts.Logger.Debug("watch of keys ended", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
+		}
+		background.Sleep(ctx, watchPause)
+	}
+}
+
+func changesOf(events []*mvccpb.Event) []KeyChange {
+	changes := make([]KeyChange, 0, len(events))
+	for _, e := range events {
+		if e.Kv != nil {
+			changes = append(changes, KeyChange{Key: string(e.Kv.Key), Deleted: e.Type == mvccpb.Event_DELETE})
+		}
+	}
+	return changes
+}

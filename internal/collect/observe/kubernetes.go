@@ -1,0 +1,44 @@
+package observe
+
+import (
+	"context"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// Kubernetes reports whether Kubernetes uses the cluster. It makes one or two requests to one
+// member, and does not read the values of the keys. The result is unknown if the member does not
+// answer, or if we may not read a key.
+func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
+	members := c.targets()
+	if len(members) == 0 {
+		return cluster.Opt[bool]{}
+	}
+	e := members[0]
+	for _, m := range members {
+		if m.Connected() {
+			e = m
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
+	defer cancel()
+
+	began, failed := time.Now(), map[request]cluster.Failure{}
+	defer c.misses.replace(cluster.SubjectKubernetes, failed)
+	for _, key := range kubernetes.FixedKeys {
+		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
+		if err = etcd.Identified(resp, err); err != nil {
+			failed[request{subject: cluster.SubjectKubernetes, where: key}] = *e.Failure(err, began)
+			return cluster.Opt[bool]{}
+		}
+		if resp.GetCount() > 0 {
+			return cluster.Known(true)
+		}
+	}
+	return cluster.Known(false)
+}

@@ -1,0 +1,218 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// maxFile is the maximum size of a file with profiles, in bytes. Tools that write a profile
+// for each account and role of an organization stay far below it.
+const maxFile = 4 << 20
+
+// A setting is a value and its origin. Errors name the origin and never the value, because a
+// secret key can be pasted anywhere.
+type setting struct {
+	name, value string
+	at          string // "file:line: ", or empty for a variable or a key of our configuration
+}
+
+// given reports whether the setting is there, even if it is empty.
+func (s setting) given() bool { return s.name != "" }
+
+// errorf returns an error that begins with the origin and the name of the setting.
+func (s setting) errorf(format string, args ...any) error {
+	return fmt.Errorf("%s%s %w", s.at, s.name, fmt.Errorf(format, args...))
+}
+
+// enabled returns the value of a switch, which is off if it is not given.
+func (s setting) enabled() (bool, error) {
+	switch strings.ToLower(s.value) {
+	case "true":
+		return true, nil
+	case "false", "":
+		return false, nil
+	}
+	return false, s.errorf("must be true or false")
+}
+
+// option returns a value that is not from a file. An empty one is not given.
+func option(name, value string) setting {
+	if value == "" {
+		return setting{}
+	}
+	return setting{name: name, value: value}
+}
+
+// variable returns a variable of the environment, without the line end that a Secret of
+// Kubernetes often has.
+func variable(name string) setting { return option(name, strings.TrimSpace(os.Getenv(name))) }
+
+// A section has settings by their name in lower case. A nested one has a name like
+// "s3.endpoint_url".
+type section map[string]setting
+
+// A file is ~/.aws/config or ~/.aws/credentials.
+type file struct {
+	path     string
+	text     string
+	sections map[string]section // by a name like "east" or "profile east"
+	absent   error              // why a file that the user named is not there
+}
+
+// readFile reads the file that a setting names, or else the one with that name in ~/.aws.
+func readFile(named setting, name string) (*file, error) {
+	f := &file{path: expandHome("~/.aws/" + name)}
+	if named.given() {
+		f.path = expandHome(named.value)
+	}
+	if f.path == os.DevNull { // the usual way to switch a file off
+		return f, nil
+	}
+
+	// A service often has no home directory, or may not enter it.
+	if _, err := os.Stat(f.path); err != nil && !named.given() {
+		return f, nil
+	}
+
+	text, err := textfile.ReadRegular(f.path, maxFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		f.absent = named.errorf("names %s, which does not exist: create the file, or remove the setting", f.path)
+		return f, nil
+	case err != nil:
+		return nil, err
+	}
+
+	f.text = string(text)
+	f.sections, err = parse(f.path, f.text)
+	return f, err
+}
+
+// expandHome replaces a leading ~, which no shell has done in a file or in a unit of systemd.
+func expandHome(path string) string {
+	rest, found := strings.CutPrefix(path, "~/")
+	home, err := os.UserHomeDir()
+	if !found || err != nil {
+		return path
+	}
+	return filepath.Join(home, rest)
+}
+
+// section returns the first of the sections that the file has, or nil.
+func (f *file) section(names ...string) section {
+	for _, name := range names {
+		if s := f.sections[name]; s != nil {
+			return merge(f.sections["DEFAULT"], s) // Python's parser gives it to every section
+		}
+	}
+	return nil
+}
+
+var (
+	header     = regexp.MustCompile(`^\[([^\]]+)\]\s*([#;].*)?$`)
+	assignment = regexp.MustCompile(`^([[:print:]]+?)[\s\p{Zs}]*[=:](.*)$`)
+	comment    = regexp.MustCompile(`\s[#;].*$`)
+	lineEnd    = regexp.MustCompile(`\r\n?|\n`)
+)
+
+// parser reads the format of Python's configparser, as the AWS CLI does. Like the SDKs, it also
+// allows a comment after a value, and quotes around it.
+type parser struct {
+	sections map[string]section
+	current  section
+	last     string // name of the last setting that is not nested
+	indent   int    // of that setting
+}
+
+// parse returns the sections of a text.
+func parse(path, text string) (map[string]section, error) {
+	p := parser{sections: map[string]section{}}
+	for i, line := range lineEnd.Split(text, -1) {
+		at := fmt.Sprintf("%s:%d: ", path, i+1)
+		if err := p.line(strings.TrimPrefix(line, "\ufeff"), at); err != nil { // files that were joined have several marks
+			return nil, fmt.Errorf("%s%w", at, err)
+		}
+	}
+	return p.sections, nil
+}
+
+// line reads one line.
+func (p *parser) line(line, at string) error {
+	text := strings.TrimSpace(line)
+	if text == "" || text[0] == '#' || text[0] == ';' {
+		return nil
+	}
+	indent := strings.Index(line, text)
+	indented := p.last != "" && indent > p.indent
+
+	if indented && p.last == "credential_process" {
+		command := p.current[p.last]
+		command.value += " " + text
+		p.current[p.last] = command
+		return nil
+	}
+	if m := header.FindStringSubmatch(text); m != nil {
+		p.begin(m[1])
+		return nil
+	}
+
+	m := assignment.FindStringSubmatch(text)
+	switch {
+	case m == nil || text[0] == '[':
+		return errors.New("expected [section] or name = value, with the whole value on the line of its name")
+	case p.current == nil:
+		return errors.New("expected a section such as [default] before the first setting")
+	}
+
+	name := strings.ToLower(m[1])
+	if indented && p.current[p.last].value == "" {
+		name = p.last + "." + name
+	} else {
+		p.last, p.indent = name, indent
+	}
+	return p.set(setting{name: name, value: valueOf(name, m[2]), at: at})
+}
+
+// begin starts a section, or continues one of the same name.
+func (p *parser) begin(title string) {
+	name := strings.Join(strings.Fields(title), " ")
+	if kind, rest, found := strings.Cut(name, " "); found {
+		name = kind + " " + unquote(rest)
+	}
+	if p.sections[name] == nil {
+		p.sections[name] = section{}
+	}
+	p.current, p.last = p.sections[name], ""
+}
+
+// set adds a setting to the current section.
+func (p *parser) set(s setting) error {
+	if before := p.current[s.name]; before.given() && before.value != s.value {
+		return fmt.Errorf("this setting has another value at %sremove one of them", before.at)
+	}
+	p.current[s.name] = s
+	return nil
+}
+
+// valueOf returns the value in the text after the equals sign.
+func valueOf(name, text string) string {
+	if name == "credential_process" { // quotes and # belong to the command
+		return strings.TrimSpace(text)
+	}
+	return unquote(strings.TrimSpace(comment.ReplaceAllString(text, "")))
+}
+
+// unquote removes the quotes around a text.
+func unquote(text string) string {
+	if n := len(text); n >= 2 && text[0] == text[n-1] && (text[0] == '"' || text[0] == '\'') {
+		return text[1 : n-1]
+	}
+	return text
+}

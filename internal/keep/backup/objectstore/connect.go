@@ -1,0 +1,58 @@
+package objectstore
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore/access"
+)
+
+// attempts is how often a request is sent if the store is busy or the connection breaks.
+const attempts = 3
+
+// connect returns a client. It sends no request yet. The client follows no redirects, so
+// signed requests reach only the endpoint that was configured.
+func connect(c config.ObjectStore) (*minio.Client, error) {
+	store, err := access.Find(c)
+	if err != nil {
+		return nil, fmt.Errorf("object store: %w", err)
+	}
+	transport, err := transport(store.CAFile)
+	if err != nil {
+		return nil, err
+	}
+
+	client, err := minio.New(store.Endpoint.Host, &minio.Options{
+		Creds: credentials.New(store.Keys), Secure: store.Endpoint.Scheme == "https", Transport: stallTransport{transport}, MaxRetries: attempts,
+		Region:       store.Region,
+		BucketLookup: map[string]minio.BucketLookupType{"true": minio.BucketLookupPath, "false": minio.BucketLookupDNS}[store.PathStyle],
+	})
+	if err != nil {
+		return nil, fmt.Errorf("object store %s: %w", store.Endpoint, err)
+	}
+	return client, nil
+}
+
+// transport returns connections that trust the CAs in the file, or those of the system.
+func transport(caFile string) (*http.Transport, error) {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.DisableCompression = true // a compressed backup must arrive as it is stored
+	t.ResponseHeaderTimeout = time.Minute
+	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	if caFile == "" {
+		return t, nil
+	}
+	pool, err := textfile.ReadPool(caFile)
+	if err != nil {
+		return nil, fmt.Errorf("CA certificates of the object store: %w", err)
+	}
+	t.TLSClientConfig.RootCAs = pool
+	return t, nil
+}

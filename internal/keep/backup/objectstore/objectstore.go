@@ -1,0 +1,154 @@
+// Package objectstore keeps backups in a bucket of an S3-compatible store.
+//
+// It uses minio-go, which adds 2.6 MB to the binary: the AWS SDK asks the cloud's metadata service
+// by default, and sends checksums that other stores reject.
+package objectstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// maxObjects guards against a bucket that is used for much else.
+const maxObjects = 100_000
+
+// Backend is a part of a bucket: the objects below a prefix, or those that match a pattern.
+// A slash separates directories, as in a file system.
+type Backend struct {
+	client  *minio.Client
+	bucket  string
+	root    string // prefix of all names; empty, or ends with a slash
+	pattern string // relative to root; empty means everything
+
+	records   recordCache
+	versioned atomic.Bool // see KeepsVersions
+}
+
+// At returns the backend with an address like s3://bucket/prefix or s3://bucket/prefix/east-*.
+// It sends no request, so a wrong key or bucket shows up later.
+func At(address string, c config.ObjectStore) (*Backend, error) {
+	bucket, key, err := config.ParseObjectAddress(address)
+	if err != nil {
+		return nil, err
+	}
+	client, err := connect(c)
+	if err != nil {
+		return nil, err
+	}
+
+	b := &Backend{client: client, bucket: bucket}
+	if i := strings.IndexAny(key, `*?[`); i >= 0 {
+		start := strings.LastIndex(key[:i], "/") + 1
+		b.root, b.pattern = key[:start], key[start:]
+	} else if prefix := strings.Trim(key, "/"); prefix != "" {
+		b.root = prefix + "/"
+	}
+	return b, nil
+}
+
+// Find returns the backend that a configuration names: a directory, or a part of an object
+// store.
+func Find(address string, c config.ObjectStore) (backup.Backend, error) {
+	if config.IsObjectAddress(address) {
+		return At(address, c)
+	}
+	return backup.At(address), nil
+}
+
+// Path implements [backup.Backend].
+func (b *Backend) Path(name string) string { return "s3://" + b.bucket + "/" + b.root + name }
+
+// List implements [backup.Backend]. An upload that was not completed is not in it. A bucket
+// that does not exist is an error, because nobody would create it.
+func (b *Backend) List(ctx context.Context) ([]backup.File, error) {
+	// Only what can match is transferred.
+	literal, _, _ := strings.Cut(strings.NewReplacer("?", "*", "[", "*", `\`, "*").Replace(b.pattern), "*")
+	tags := map[string]string{}
+	files, err := b.list(ctx, literal, tags)
+	if err != nil {
+		return nil, err
+	}
+
+	if literal != "" { // the names of hidden records begin differently
+		records, err := b.list(ctx, backup.HiddenDirectory+"/."+literal, tags)
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // access keys may be limited to the prefix
+			return nil, err
+		}
+		files = append(records, files...)
+		slices.SortFunc(files, func(a, b backup.File) int { return strings.Compare(a.Name, b.Name) })
+	}
+	b.records.listed(tags)
+	return files, nil
+}
+
+// list returns the objects of the backend whose names begin with literal, and notes their tags.
+func (b *Backend) list(ctx context.Context, literal string, tags map[string]string) ([]backup.File, error) {
+	var files []backup.File
+	for o := range b.client.ListObjectsIter(observe(ctx, pages()), b.bucket, minio.ListObjectsOptions{Prefix: b.root + literal, Recursive: true}) {
+		if o.Err != nil {
+			return nil, b.explain("list", literal, o.Err)
+		}
+
+		name, below := strings.CutPrefix(o.Key, b.root)
+		if _, repeated := tags[name]; repeated || !below || name == "" { // the last is the marker of a directory
+			continue
+		}
+
+		included, named, err := match(b.pattern, name)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", b.Path(b.pattern), err)
+		case included:
+			tags[name] = o.ETag
+			files = append(files, backup.File{Name: name, Size: o.Size, Time: o.LastModified.UTC(), Named: named})
+		}
+		if len(files) > maxObjects {
+			return nil, fmt.Errorf("%s has more than %d objects: name the directory of the backups, or give a pattern", b.Path(""), maxObjects)
+		}
+	}
+	return files, ctx.Err()
+}
+
+// match reports whether a pattern matches a name or one of the directories above it, as a
+// pattern of files does, and whether it names the object itself.
+func match(pattern, name string) (included, named bool, err error) {
+	above, record := backup.Described(name)
+	if strings.HasSuffix(name, "/") { // an empty directory
+		return false, false, nil
+	}
+	if pattern == "" {
+		return true, false, nil
+	}
+	// A key is no path: it may begin with a slash, or have two in a row.
+	for ; above != ""; above = above[:max(0, strings.LastIndex(above, "/"))] {
+		if ok, err := matches(pattern, above); ok || err != nil {
+			return ok, !record && above == name && strings.Trim(path.Base(pattern), "*") != "", err
+		}
+	}
+	return false, false, nil
+}
+
+// matches is path.Match, but **/ stands for any number of directories, including none.
+func matches(pattern, name string) (bool, error) {
+	before, after, deep := strings.Cut(pattern, "**/")
+	if !deep {
+		return path.Match(pattern, name)
+	}
+	for depth := range strings.Count(name, "/") + 1 {
+		if ok, err := path.Match(before+strings.Repeat("*/", depth)+after, name); ok || err != nil {
+			return ok, err
+		}
+	}
+	return false, nil
+}

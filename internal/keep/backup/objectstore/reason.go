@@ -1,0 +1,78 @@
+package objectstore
+
+import (
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"regexp"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// explanations say what an error code of S3 means for the user.
+var explanations = map[string]string{
+	"NoSuchBucket":                 "the bucket does not exist",
+	"InvalidAccessKeyId":           "the store does not know the access key ID",
+	"SignatureDoesNotMatch":        "the secret access key is wrong",
+	"ExpiredToken":                 "the session has expired: renew the access keys",
+	"ExpiredTokenException":        "the session has expired: renew the access keys",
+	"InvalidToken":                 "the session token is not valid: renew the access keys, or remove AWS_SESSION_TOKEN if they need none",
+	"InvalidTokenId":               "the session token is not valid: renew the access keys, or remove AWS_SESSION_TOKEN if they need none",
+	"RequestTimeTooSkewed":         "the clock of this machine differs from that of the store by more than the store allows, usually 15 minutes: correct it",
+	"AuthorizationHeaderMalformed": "the region is wrong: correct backup.s3.region or AWS_REGION",
+	"InvalidRegion":                "the region is wrong: correct backup.s3.region or AWS_REGION",
+	"PermanentRedirect":            "the bucket is at another endpoint: correct the region or the endpoint",
+	"TemporaryRedirect":            "the bucket is at another endpoint: correct the region or the endpoint",
+}
+
+// locked matches the code or the message with which stores protect an object for a time. They
+// have no code in common for it.
+var locked = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
+
+var isCode = regexp.MustCompile(`^[A-Za-z]`)
+
+// explain adds what was done, where, and what to do about it. The error is fs.ErrNotExist
+// if there is no such object, fs.ErrPermission if the access keys do not allow it, and
+// [backup.ErrArchived] if the object is in an archive class.
+func (b *Backend) explain(action, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+
+	at := fmt.Sprintf("%s %s at %s", action, b.Path(name), b.client.EndpointURL())
+	r, ok := errors.AsType[minio.ErrorResponse](err)
+	switch {
+	case !ok:
+		if request, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
+			err = request.Err
+		}
+		if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			err = brokenError{reason: "the answer of the store is incomplete, or is not XML"}
+		}
+		return fmt.Errorf("%s: %w", at, err)
+	case r.Code == "NoSuchKey":
+		return fmt.Errorf("%s: %w", at, fs.ErrNotExist)
+	case r.Code == "InvalidObjectState":
+		return fmt.Errorf("%s: %w: have the store restore it, with aws s3api restore-object for example, and try again when that has finished",
+			at, backup.ErrArchived)
+	case action != "read" && action != "list" && locked.MatchString(r.Code+" "+r.Message):
+		return fmt.Errorf("%s: the bucket locks the object, so it stays and nothing was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
+	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the status there
+		return fmt.Errorf("%s: %w", at, brokenError{reason: "the answer of the store is incomplete, or is not that of S3 (" + r.Code + ")"})
+	case r.Code == "AccessDenied":
+		return fmt.Errorf("%s: the access keys do not allow this: %w", at, fs.ErrPermission)
+	case explanations[r.Code] != "":
+		return fmt.Errorf("%s: %s (%s)", at, explanations[r.Code], r.Code)
+	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // it says nothing about the object
+		return fmt.Errorf("%s: %w", at, brokenError{reason: fmt.Sprintf("%v (%s)", err, r.Code)})
+	case r.StatusCode >= http.StatusMultipleChoices && r.StatusCode < http.StatusBadRequest:
+		return fmt.Errorf("%s: %s", at, explanations["PermanentRedirect"])
+	}
+	return fmt.Errorf("%s: %w (%s)", at, err, r.Code)
+}

@@ -1,0 +1,285 @@
+// Package prometheus reads history from Prometheus, or from any server with the
+// same API: Thanos, Mimir, VictoriaMetrics. All measurements are there already,
+// scraped from /metrics, and need not be stored a second time. It writes nothing.
+// compat.go has what these servers do differently.
+package prometheus
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/api"
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+	"golang.org/x/time/rate"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	queryTimeout = 20 * time.Second // for a response
+	// maxResponseSize is the maximum size of a response, in bytes: 1000 points of 300 members.
+	// Nine are read at the same time.
+	maxResponseSize = 8 << 20
+	// minStep is the minimum step, and Prometheus' default scrape interval.
+	minStep = time.Minute
+	// oneScrape contains a scrape at the longest supported interval, two minutes, even if
+	// that is late. twoScrapes contains the two that a rate needs.
+	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
+)
+
+var errResultType = errors.New("the response has another type of result than the query")
+
+// Reader queries the metrics for a store.Past. It is safe for concurrent use.
+type Reader struct {
+	client  api.Client
+	naming  *config.Naming
+	log     *slog.Logger
+	strict  atomic.Bool // the server rejects parameters that Prometheus does not have
+	failing atomic.Bool // the last query failed, and that was logged
+	// partial limits log lines about partial responses, because open pages cause one every few seconds.
+	partial rate.Sometimes
+}
+
+// New returns a Reader. The CA file is read now and must be valid; the other
+// files are read with each request.
+func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader, error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if c.CAFile != "" {
+		pool, err := textfile.ReadPool(c.CAFile)
+		if err != nil {
+			return nil, err
+		}
+		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
+	}
+	client, err := api.NewClient(api.Config{Address: c.URL, Client: webclient.New(authTransport{c, transport}, queryTimeout, maxResponseSize)})
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{client: client, naming: naming, log: log, partial: rate.Sometimes{Interval: time.Hour}}, nil
+}
+
+// authTransport adds the credentials to requests.
+type authTransport struct {
+	c    config.Prometheus
+	next http.RoundTripper
+}
+
+// RoundTrip implements http.RoundTripper.
+func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	secret := func(name string) (string, error) {
+		text, err := textfile.Secret(name)
+		return strings.TrimSpace(text), err
+	}
+
+	switch {
+	case l.c.TokenFile != "":
+		token, err := secret(l.c.TokenFile)
+		if err != nil {
+			return nil, err
+		}
+		r.Header.Set("Authorization", "Bearer "+token)
+	case l.c.Username != "":
+		password := ""
+		if l.c.PasswordFile != "" {
+			var err error
+			password, err = secret(l.c.PasswordFile)
+			if err != nil {
+				return nil, err
+			}
+		}
+		r.SetBasicAuth(l.c.Username, password)
+	}
+
+	if l.c.Tenant != "" {
+		r.Header.Set("X-Scope-OrgID", l.c.Tenant)
+	}
+	return l.next.RoundTrip(r)
+}
+
+// query returns the PromQL expression for a metric in each step. If several
+// exporters report the same member, the maximum is taken, as it comes from
+// one that reached the member.
+func query(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
+	over := model.Duration(step).String()
+	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
+		// Prometheus may store only the native form, which max() would ignore.
+		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
+			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, twoScrapes)))
+	}
+	if a == store.Worst {
+		a = store.Metrics[metric].Worst
+	}
+	values := fmt.Sprintf("%s_over_time(%s%s[%s])", a, name, selector, over)
+	if a == store.P95 {
+		values = fmt.Sprintf("quantile_over_time(0.95, %s%s[%s])", name, selector, over)
+	}
+	if step < oneScrape {
+		// A step between two scrapes has the value of the first, unless the series has ended.
+		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrape))
+	}
+	return "max by (member) (" + values + ")"
+}
+
+// Past implements store.Archive. Each sum has a single value: s.Aggregate over
+// one step. If there is nothing, old history may exist at a coarser resolution only.
+func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	step := s.Step
+	if step <= 0 {
+		step = s.To.Sub(s.From) / time.Duration(max(s.Most, 1))
+	}
+
+	past, err := r.read(ctx, s, max(step.Round(time.Second), minStep))
+	for _, coarse := range []time.Duration{2 * fineResolution, 2 * coarseResolution} {
+		if err == nil && len(past.Rows) == 0 && past.Step < coarse && time.Since(s.From) > downsampledAfter {
+			past, err = r.read(ctx, s, coarse)
+		}
+	}
+
+	switch {
+	case errors.Is(ctx.Err(), context.Canceled): // the caller has left
+	case err == nil:
+		if wasFailing := r.failing.Swap(false); wasFailing {
+			r.log.Info("history is read from Prometheus again")
+		}
+	default:
+		if wasFailing := r.failing.Swap(true); !wasFailing {
+			r.log.Warn("cannot read the history from Prometheus", "cluster", s.Cluster, "err", err)
+		}
+	}
+	return past, err
+}
+
+func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
+	past := store.Past{Source: "prometheus", Step: step, Until: s.To.Truncate(step)}
+	// Prometheus puts a value at the end of its step.
+	span := v1.Range{Start: s.From.Truncate(step).Add(step), End: past.Until, Step: step}
+	if span.End.Before(span.Start) {
+		past.Until = s.From
+		return past, nil
+	}
+
+	server := &compatClient{Client: r.client, strict: &r.strict, resolution: step / 2}
+	prometheus, selector := v1.NewAPI(server), r.naming.Selector(s.Cluster)
+	ids, err := members(ctx, prometheus, selector, s, &past)
+	if err != nil {
+		return store.Past{}, err
+	}
+
+	var mu sync.Mutex // guards rows and errs
+	rows, errs := map[rowKey]*store.Row{}, []error(nil)
+	fetch := func(metric store.Metric, name string) {
+		value, _, _, err := prometheus.QueryRange(ctx, query(metric, name, selector, s.Aggregate, step), span)
+		mu.Lock()
+		defer mu.Unlock()
+		matrix, ok := value.(model.Matrix)
+		if err != nil || !ok {
+			errs = append(errs, cmp.Or(err, errResultType))
+			return
+		}
+		for _, series := range matrix {
+			id, known := ids[string(series.Metric["member"])]
+			if !known && series.Metric["member"] != "" {
+				continue
+			}
+			fill(rows, id, metric, series.Values, step)
+		}
+	}
+
+	var wg sync.WaitGroup
+	for metric, f := range store.Metrics {
+		wg.Go(func() { fetch(store.Metric(metric), f.Metric) })
+		if f.Cluster != "" {
+			wg.Go(func() { fetch(store.Metric(metric), f.Cluster) })
+		}
+	}
+	wg.Wait()
+
+	if err := errors.Join(errs...); err != nil {
+		return store.Past{}, err
+	}
+	past.Rows, past.Partial = ordered(rows), server.missing != ""
+	if past.Partial {
+		r.partial.Do(func() {
+			r.log.Warn("only part of the history was returned by Prometheus", "cluster", s.Cluster, "reason", server.missing)
+		})
+	}
+	return past, nil
+}
+
+// rowKey identifies a row in the result.
+type rowKey struct {
+	at     int64 // Unix time
+	member cluster.ID
+}
+
+// fill stores the values of a metric in the rows they belong to.
+func fill(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
+	for _, v := range values {
+		value := float64(v.Value) * store.Metrics[metric].Scale
+		if math.IsNaN(value) || value < 0 || value > 1<<62 {
+			continue
+		}
+		at := v.Timestamp.Time().Add(-step).UTC()
+		key := rowKey{at.Unix(), id}
+		if rows[key] == nil {
+			rows[key] = &store.Row{At: at, Member: id}
+		}
+		rows[key].Sums[metric] = store.SumOf(uint64(math.Round(value)))
+	}
+}
+
+func ordered(rows map[rowKey]*store.Row) []store.Row {
+	list := make([]store.Row, 0, len(rows))
+	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.member, b.member), cmp.Compare(a.at, b.at)) }) {
+		list = append(list, *rows[key])
+	}
+	return list
+}
+
+// members returns the IDs, by label, of all members that the cluster had in that
+// period.
+func members(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
+	length := model.Duration(max(s.To.Sub(s.From), past.Step).Round(time.Second))
+	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s]))"
+	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, selector, length), s.To)
+	if err != nil {
+		return nil, err
+	}
+
+	ids := map[string]cluster.ID{}
+	past.Labels = map[cluster.ID]string{}
+	vector, ok := value.(model.Vector)
+	if !ok {
+		return nil, errResultType
+	}
+	for _, sample := range vector {
+		id, err := strconv.ParseUint(string(sample.Metric["member_id"]), 16, 64)
+		if err != nil || id == 0 {
+			continue
+		}
+		label := string(sample.Metric["member"])
+		ids[label], past.Labels[cluster.ID(id)] = cluster.ID(id), label
+	}
+	return ids, nil
+}

@@ -1,0 +1,210 @@
+package sql
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// header has the columns of an export as CSV: the values of points and sums are
+// between step_seconds and sums.
+var header = slices.Concat([]string{"kind", "time", "cluster", "member", "name", "step_seconds"}, columns,
+	[]string{"sums", "id", "subject", "body", "source", "format"})
+
+// exportTable writes the history as CSV; nothing, not even the header, if it is empty.
+func (h *History) exportTable(ctx context.Context, to io.Writer) error {
+	w := csv.NewWriter(to)
+	title := sync.OnceValue(func() error { return w.Write(header) })
+	err := h.export(ctx, func(l *line) error { return cmp.Or(title(), w.Write(l.cells())) })
+	w.Flush()
+	return errors.Join(err, w.Error())
+}
+
+// cells returns the line as a row below header.
+func (l *line) cells() []string {
+	step := ""
+	if l.Step > 0 {
+		step = strconv.FormatInt(l.Step, 10)
+	}
+	row := []string{string(l.Kind), l.Time.Format(time.RFC3339Nano), store.Cell(l.Cluster), l.Member, store.Cell(l.Name), step}
+	for _, c := range columns {
+		text := ""
+		if v := l.Values[c]; v != nil {
+			text = strconv.FormatFloat(*v, 'f', -1, 64)
+		}
+		row = append(row, text)
+	}
+	return append(row, store.Cell(base64.StdEncoding.EncodeToString(l.Encoded)), store.Cell(l.ID),
+		store.Cell(l.Subject), store.Cell(string(l.Body)), store.Cell(l.Source), strconv.Itoa(l.Format))
+}
+
+// textOf returns the text of a cell of that version of the format.
+func textOf(cell string, version int) string {
+	if version < 2 { // it had one apostrophe at most, at the beginning
+		return strings.TrimPrefix(cell, "'")
+	}
+	return store.TextOf(cell)
+}
+
+// findHeader finds the header at the beginning of a table, as spreadsheets save it: with
+// semicolons or tabs in many countries, and perhaps below a title. It returns the length
+// of the text above, in bytes.
+func findHeader(head []byte) (separator rune, above int) {
+	for line := range strings.Lines(string(head)) {
+		for _, separator := range ",;\t" {
+			names := strings.Split(line, string(separator))
+			for i := range names {
+				names[i] = columnName(strings.Trim(strings.TrimSpace(names[i]), `"`))
+			}
+			if slices.Contains(names, "kind") && slices.Contains(names, "time") {
+				return separator, above
+			}
+		}
+		above += len(line)
+	}
+	return ',', 0
+}
+
+func columnName(cell string) string { return strings.ToLower(strings.TrimSpace(cell)) }
+
+// blank reports whether a row has no content, as below the data of a spreadsheet.
+func blank(row []string) bool {
+	return !slices.ContainsFunc(row, func(cell string) bool { return strings.TrimSpace(cell) != "" })
+}
+
+// readTable returns a function that returns the next row of a CSV file, as reader
+// does. Columns may be in any order, and those without content may be missing. head is
+// the text that r has buffered.
+func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), err error) {
+	separator, above := findHeader(head)
+	before := bytes.Count(head[:above], []byte("\n"))
+	_, _ = r.Discard(above) // it is in the buffer
+	in := csv.NewReader(r)
+	in.ReuseRecord, in.Comma, in.FieldsPerRecord = true, separator, -1
+	in.TrimLeadingSpace = separator != '\t' // our own texts that begin with a space are in quotes
+
+	first, err := in.Read()
+	if errors.Is(err, io.EOF) {
+		return func() (*line, int, error) { return nil, 0, io.EOF }, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("line 1: neither JSON nor CSV: %w", err)
+	}
+
+	names := slices.Clone(first)
+	for i := range names {
+		names[i] = columnName(names[i])
+	}
+	for i, name := range names {
+		if name != "" && !slices.Contains(header, name) || slices.Contains(names[:i], name) {
+			if row, err := in.Read(); err == nil && checkFormat(formatOf(names, row)) != nil {
+				return nil, checkFormat(formatOf(names, row))
+			}
+			return nil, fmt.Errorf("line 1: neither JSON nor the header of an export as CSV: the column %q is unknown or repeated; the columns are %s",
+				name, strings.Join(header, ","))
+		}
+	}
+
+	return func() (*line, int, error) {
+		row, err := in.Read()
+		for err == nil && blank(row) {
+			row, err = in.Read()
+		}
+		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
+			return nil, before + broken.Line, broken.Err
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+
+		at, _ := in.FieldPos(0)
+		at += before
+		if len(row) != len(names) {
+			return nil, at, csv.ErrFieldCount
+		}
+
+		l := new(line)
+		version := formatOf(names, row)
+		for i, cell := range row {
+			if err := l.set(names[i], cell, version); err != nil {
+				return nil, at, fmt.Errorf("%s: %w", names[i], err)
+			}
+		}
+		return l, at, nil
+	}, nil
+}
+
+// formatOf returns the version of a row's format; 0 if it has none.
+func formatOf(names, row []string) int {
+	i := slices.Index(names, "format")
+	if i < 0 || i >= len(row) {
+		return 0
+	}
+	version, _ := strconv.Atoi(row[i]) // set reports the error
+	return version
+}
+
+// nullWords has what databases, spreadsheets and statistics programs write for a value
+// that does not exist.
+var nullWords = []string{"null", "nan", "na", "n/a", "none", `\n`}
+
+// nameColumns have text that users choose, so one of the nullWords may be meant as it is.
+var nameColumns = []string{"cluster", "name", "id", "subject", "source"}
+
+// set sets the field of a column.
+func (l *line) set(name, cell string, version int) (err error) {
+	if cell == "" || (slices.Contains(nullWords, strings.ToLower(cell)) && !slices.Contains(nameColumns, name)) {
+		return nil
+	}
+	text := textOf(cell, version)
+
+	switch name {
+	case "":
+		return errors.New("the column has no name")
+	case "kind":
+		l.Kind = store.Kind(cell)
+	case "time":
+		l.Time, err = time.Parse(time.RFC3339, strings.Replace(cell, " ", "T", 1))
+	case "cluster":
+		l.Cluster = text
+	case "member":
+		l.Member = cell
+	case "name":
+		l.Name = text
+	case "step_seconds":
+		l.Step, err = strconv.ParseInt(cell, 10, 64)
+	case "sums":
+		l.Encoded, err = base64.StdEncoding.DecodeString(text)
+	case "id":
+		l.ID = text
+	case "subject":
+		l.Subject = text
+	case "body":
+		l.Body = []byte(text)
+	case "source":
+		l.Source = text
+	case "format":
+		l.Format, err = strconv.Atoi(cell)
+	default:
+		if l.Values == nil {
+			l.Values = map[string]*float64{}
+		}
+		var v float64
+		v, err = strconv.ParseFloat(cell, 64)
+		l.Values[name] = &v
+	}
+	return err
+}

@@ -1,0 +1,127 @@
+package sql
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// line is an exported row: a point, a sum, or a record.
+type line struct {
+	Kind    store.Kind `json:"kind"` // "sum" for sums
+	Time    time.Time  `json:"time"`
+	Cluster string     `json:"cluster"`
+
+	// For points and sums:
+	Member  string              `json:"member,omitempty"` // member ID; empty for the cluster itself
+	Name    string              `json:"name,omitempty"`
+	Step    int64               `json:"step_seconds,omitempty"` // for sums
+	Values  map[string]*float64 `json:"values,omitempty"`       // for sums, the means; nil if unknown
+	Encoded []byte              `json:"sums,omitempty"`         // the complete sum
+
+	// For records:
+	ID      string          `json:"id,omitempty"`
+	Subject string          `json:"subject,omitempty"`
+	Body    json.RawMessage `json:"body,omitempty"`
+	Source  string          `json:"source,omitempty"` // identifies the process that recorded it
+
+	Format int `json:"format,omitempty"`
+}
+
+const sumKind store.Kind = "sum"
+
+// formatVersion is the version of the format of exports. Each row has it, because files
+// are split, filtered and joined. Rows without it have version 1. Increase it when an
+// earlier version of Import would misunderstand a row. Since version 2, the cells of CSV
+// are those of store.Cell.
+const formatVersion = 2
+
+// Format is the format of an export.
+type Format string
+
+// All formats. Import recognizes them by itself.
+const (
+	JSONLines Format = "jsonl" // a JSON object per line
+	CSV       Format = "csv"   // for spreadsheets
+)
+
+// Export writes the whole history. Import can read it into any of the supported
+// databases.
+func (h *History) Export(ctx context.Context, w io.Writer, f Format) error {
+	if err := h.Open(ctx); err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(w, 1<<16)
+	if f == CSV {
+		return errors.Join(h.exportTable(ctx, out), out.Flush())
+	}
+	encoder := json.NewEncoder(out)
+	return errors.Join(h.export(ctx, func(l *line) error { return encoder.Encode(l) }), out.Flush())
+}
+
+// series is a row of etcd_series.
+type series struct {
+	id, member     int64
+	cluster, label string
+}
+
+// export calls write for each row of the history.
+func (h *History) export(ctx context.Context, write func(*line) error) error {
+	var all []series
+	var s series
+	err := each(ctx, h.db, `SELECT id, cluster, member, label FROM etcd_series ORDER BY id`, nil, []any{&s.id, &s.cluster, &s.member, &s.label}, func() error {
+		all = append(all, s)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	const always = 1 << 40                    // seconds
+	for i := len(h.levels) - 1; i >= 0; i-- { // Import needs the sums first
+		l := &h.levels[i]
+		for _, s := range all { // one by one, to save memory
+			var failed error
+			err := rowsOf(ctx, h.db, l, []int64{s.id}, 0, always, true, func(_ int64, r *store.Row) {
+				if failed == nil {
+					failed = write(lineOf(l, s, r))
+				}
+			})
+			err = errors.Join(err, failed)
+			if err != nil {
+				return err
+			}
+		}
+	}
+
+	r := line{Format: formatVersion}
+	var at int64
+	var body []byte
+	const query = `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records WHERE kind <> $1 ORDER BY kind, at, id`
+	return each(ctx, h.db, query, []any{string(store.MarkKind)}, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
+		r.Time, r.Body = time.UnixMilli(at).UTC(), body
+		return write(&r)
+	})
+}
+
+func lineOf(l *rollupLevel, s series, r *store.Row) *line {
+	out := &line{Kind: store.PointKind, Time: r.At, Cluster: s.cluster, Name: s.label, Step: l.step, Values: map[string]*float64{}, Format: formatVersion}
+	if s.member != 0 {
+		out.Member = cluster.ID(s.member).String()
+	}
+	if l.step > 0 {
+		out.Kind, out.Encoded = sumKind, r.Encode()
+	}
+	for i, sum := range r.Sums {
+		if sum.N > 0 {
+			out.Values[columns[i]] = new(sum.Mean())
+		}
+	}
+	return out
+}

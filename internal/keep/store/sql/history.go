@@ -1,0 +1,349 @@
+package sql
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"fmt"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	// maxQueuedPoints is the maximum number of member points in the queue: 40 minutes
+	// of a hundred clusters, or two days of one.
+	maxQueuedPoints = 100_000
+	maxRecords      = 16 << 20 // maximum size of the records in the queue, in bytes
+
+	writeTimeout    = 30 * time.Second // for one batch
+	readTimeout     = 20 * time.Second
+	shutdownTimeout = 5 * time.Second // for writing the rest of the queue when the process stops
+	maxBackoff      = time.Minute     // between attempts
+	maxIdle         = 2               // connections that stay open
+)
+
+// History is a database for history. It implements store.Keeper and store.Archive,
+// and is safe for concurrent use.
+type History struct {
+	c      config.Storage
+	log    *slog.Logger
+	db     *sql.DB
+	levels []rollupLevel
+	source string        // identifies this process among those that write to the same database
+	wake   chan struct{} // wakes the writer
+
+	mu            sync.Mutex // guards the fields below
+	engine        engine     // nil until the database has first answered
+	points        queue[pointRow]
+	records       queue[record]
+	marks         marks
+	slots         map[string]int64 // time of the last point, by cluster
+	interval      time.Duration    // between points
+	stats         store.Stats
+	unloggedDrops uint64        // dropped rows that were not logged yet
+	dropsLoggedAt time.Time     // when dropped rows were last logged
+	progress      chan struct{} // closed and replaced when the queue gets shorter
+
+	ids map[member]int64 // numbers of the series; only the writer uses it
+}
+
+// pointRow has the values of a cluster or a member at one time. It becomes a row.
+type pointRow struct {
+	member
+	label  string
+	at     int64 // Unix time of the slot
+	values store.Values
+}
+
+// member is a member of a cluster, or the cluster itself with ID 0.
+type member struct {
+	cluster string
+	id      cluster.ID
+}
+
+// New returns a History. The only errors are those of the configuration. Everything else can
+// wait: a file that cannot be opened, a database server that is down, or a disk that is
+// full must not keep the monitor from starting.
+func New(c config.Storage, log *slog.Logger) (*History, error) {
+	h := &History{
+		c: c, log: log, levels: levelsOf(c.Rollups, c.Metrics), source: rand.Text(), wake: make(chan struct{}, 1),
+		slots: map[string]int64{}, progress: make(chan struct{}), ids: map[member]int64{},
+		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
+	}
+	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.dropped(store.PointKind) }}
+	h.records = queue[record]{
+		capacity: maxRecords, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.dropped(r.Kind) },
+	}
+	for _, kind := range append([]store.Kind{store.PointKind}, store.Kinds...) {
+		h.stats.Written[string(kind)], h.stats.Dropped[string(kind)] = 0, 0
+	}
+
+	var err error
+	if c.Path == "" {
+		h.db, err = openPostgres(c.PostgreSQL)
+		return h, err
+	}
+	h.db, err = openFile(c.Path)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+	defer cancel()
+	_ = h.connect(ctx) // Run tries again, and reports the error
+	return h, nil
+}
+
+// Name returns the name of the database for logs.
+func (h *History) Name() string {
+	if h.c.Path != "" {
+		return h.c.Path
+	}
+	return "postgresql"
+}
+
+// dropped counts a row that was dropped because the queue was full. The caller
+// holds mu.
+func (h *History) dropped(kind store.Kind) {
+	h.stats.Dropped[string(kind)]++
+	h.unloggedDrops++
+}
+
+// connect determines the type of the database and upgrades its tables to our
+// version.
+func (h *History) connect(ctx context.Context) error {
+	if _, ok := h.connected(); ok {
+		return nil
+	}
+	var e engine = sqliteFile{h.c.Path}
+	if h.c.Path == "" {
+		var err error
+		e, err = postgresOf(ctx, h.db, h.c.PostgreSQL.Timescale)
+		if err != nil {
+			return err
+		}
+	} else if err := createFile(h.c.Path); err != nil {
+		return err
+	}
+	if err := migrate(ctx, h.db, e, h.levels); err != nil {
+		return fmt.Errorf("%s: %w", h.Name(), err)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.engine = e
+	return nil
+}
+
+func (h *History) connected() (engine, bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.engine, h.engine != nil
+}
+
+// Point implements store.Keeper. Processes that monitor the same cluster take
+// their points at different times. So time is divided into slots as long as the
+// interval, and there is one row per slot.
+func (h *History) Point(name string, labels map[cluster.ID]string, interval time.Duration, p store.Point) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	slot, last := p.At.Truncate(interval).Unix(), h.slots[name]
+	if slot == last && p.At.Sub(time.Unix(slot, 0)) > interval/2 { // slightly early for the next slot
+		slot += seconds(interval)
+	}
+	if slot <= last && last-slot <= 2*seconds(interval) { // if it is much earlier, the clock was set back
+		return
+	}
+	h.slots[name], h.interval = slot, interval
+	for _, m := range p.All() {
+		h.points.push(pointRow{member: member{name, m.ID}, label: labels[m.ID], at: slot, values: m.Values})
+	}
+	if len(h.points.items) >= h.c.Batch {
+		background.Wake(h.wake)
+	}
+}
+
+// Keep implements store.Keeper. Records are rare, and some are needed most after a
+// crash, so they do not wait for the next batch of points.
+func (h *History) Keep(records ...store.Record) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, r := range records {
+		if r.Kind == store.MarkKind {
+			h.keepMark(r)
+			continue
+		}
+		h.records.push(record{Record: r, source: h.source})
+		background.Wake(h.wake)
+	}
+}
+
+// Commit stores records like Keep, and returns when they are written. If it fails, they may
+// still be written later. It can be called again with the same ones.
+func (h *History) Commit(ctx context.Context, records ...store.Record) error {
+	type key struct {
+		kind store.Kind
+		id   string
+	}
+
+	h.mu.Lock()
+	waiting := map[key]bool{} // from an earlier call
+	for i := range h.records.items {
+		waiting[key{h.records.items[i].Kind, h.records.items[i].ID}] = true
+	}
+	dropped := maps.Clone(h.stats.Dropped)
+	for _, r := range records {
+		if !waiting[key{r.Kind, r.ID}] {
+			h.records.push(record{Record: r, source: h.source})
+		}
+	}
+	h.mu.Unlock()
+
+	if err := h.Flush(ctx); err != nil {
+		return err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, r := range records { // it may have been another one of that kind
+		if h.stats.Dropped[string(r.Kind)] > dropped[string(r.Kind)] {
+			return fmt.Errorf("the database has rejected a record, or there was no room for it: %s", r.Kind)
+		}
+	}
+	return nil
+}
+
+// Close closes a History whose Run was never called.
+func (h *History) Close() error { return h.db.Close() }
+
+// Flush waits until everything that was queued before the call is written or
+// dropped.
+func (h *History) Flush(ctx context.Context) error {
+	h.mu.Lock()
+	points, records := h.points.end(), h.records.end()
+	h.mu.Unlock()
+	for {
+		h.mu.Lock()
+		done, progress := h.points.first >= points && h.records.first >= records, h.progress
+		h.mu.Unlock()
+		if done {
+			return nil
+		}
+		background.Wake(h.wake)
+		select {
+		case <-progress:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// Stats returns statistics about the writing.
+func (h *History) Stats() store.Stats {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.stats
+	s.Written, s.Dropped = maps.Clone(s.Written), maps.Clone(s.Dropped)
+	s.Queue = max(float64(h.points.used)/maxQueuedPoints, float64(h.records.used)/maxRecords)
+	return s
+}
+
+// Run writes the queue until ctx ends. It then takes up to a few seconds to write
+// the rest, and closes the database.
+func (h *History) Run(ctx context.Context) {
+	defer func() {
+		if err := h.db.Close(); err != nil {
+			h.log.Warn("cannot close the history database", "err", err)
+		}
+	}()
+
+	var upkeep maintenance
+	var backoff time.Duration // pause after a failure; 0 after a success
+	wake := h.wake            // nil after a failure, when a full queue must not shorten the pause
+	next := time.NewTimer(0)
+	defer next.Stop()
+
+	for {
+		select {
+		case <-ctx.Done():
+			h.flushOnShutdown(context.WithoutCancel(ctx))
+			return
+		case <-next.C:
+		case <-wake:
+		}
+
+		err := h.write(ctx)
+		if err == nil {
+			err = upkeep.run(ctx, h)
+		}
+		if ctx.Err() != nil {
+			continue
+		}
+
+		h.report(err)
+		h.resetAfterFailure(err)
+		if err == nil {
+			backoff, wake = 0, h.wake
+			next.Reset(h.c.Flush)
+			continue
+		}
+		backoff, wake = min(max(2*backoff, time.Second), maxBackoff), nil
+		next.Reset(backoff)
+	}
+}
+
+// resetAfterFailure forgets what may no longer be true after a failure. The database may have
+// been restored from a backup or replaced by an empty one, and a connection may lead
+// to a server that is no longer the primary, or be read-only for as long as it exists.
+func (h *History) resetAfterFailure(err error) {
+	if err == nil {
+		return
+	}
+	clear(h.ids)
+	h.db.SetMaxIdleConns(0) // closes them
+	h.db.SetMaxIdleConns(maxIdle)
+	if noTable(err) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.engine = nil // so that connect creates the tables
+	}
+}
+
+// flushOnShutdown writes the rest of the queue.
+func (h *History) flushOnShutdown(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
+	defer cancel()
+	if err := h.write(ctx); err != nil {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.log.Warn("the rest of the history was not written", "rows", len(h.points.items)+len(h.records.items), "err", err)
+	}
+}
+
+// report records the outcome of an attempt. It logs a line when the outcome
+// changes, and at most one line a minute about dropped rows.
+func (h *History) report(err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	was := h.stats
+	h.stats.Up = err == nil
+	if err != nil {
+		h.stats.Errors++
+	}
+	switch {
+	case err != nil && (was.Up || was.Errors == 0):
+		h.log.Warn("history cannot be written, it is kept in memory", "err", err)
+	case err == nil && !was.Up && was.Errors > 0:
+		h.log.Info("history is written again")
+	}
+	if h.unloggedDrops > 0 && time.Since(h.dropsLoggedAt) >= time.Minute {
+		h.log.Error("history was dropped because the queue is full", "rows", h.unloggedDrops)
+		h.unloggedDrops, h.dropsLoggedAt = 0, time.Now()
+	}
+}

@@ -1,0 +1,267 @@
+package sql
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// importer collects lines into batches.
+type importer struct {
+	h       *History
+	summed  int64 // end of the period that has sums; older points need not be summed up
+	points  []pointRow
+	records []record
+	sums    map[int64][]sumRow // by step
+	bytes   int                // of the texts in all three
+}
+
+// maxRecord is the maximum size of an imported row, in bytes. The largest that we write is
+// an alert, and a notification with all of its alerts has 5 MiB at most.
+const maxRecord = 8 << 20
+
+// A batch is written when it reaches one of these sizes.
+const (
+	batchRows  = 5000
+	batchBytes = 4 << 20
+)
+
+// sumRow is a row in a table of sums.
+type sumRow struct {
+	pointRow
+	encoded []byte
+}
+
+// Import adds the output of Export. Existing rows stay as they are. If there is
+// an error, it names the line, and everything before that line has been written.
+func (h *History) Import(ctx context.Context, r io.Reader) (rows int, err error) {
+	if err := h.connect(ctx); err != nil {
+		return 0, err
+	}
+
+	text := textfile.NewRecords(r, maxRecord)
+	next, err := newRowReader(bufio.NewReaderSize(text, 1<<16))
+	if err != nil {
+		return 0, err
+	}
+
+	in := &importer{h: h, sums: map[int64][]sumRow{}}
+	for {
+		text.Next()
+		l, at, err := next()
+		if errors.Is(err, io.EOF) {
+			return rows, in.flush(ctx)
+		}
+		if err == nil {
+			err = in.add(l)
+		}
+		if err != nil {
+			flushErr := in.flush(ctx)
+			return rows, errors.Join(fmt.Errorf("line %d: %w", at, err), flushErr)
+		}
+
+		rows++
+		in.bytes += len(l.Cluster) + len(l.Name) + len(l.Encoded) + len(l.ID) + len(l.Subject) + len(l.Body) + len(l.Source)
+		if rows%batchRows == 0 || in.bytes >= batchBytes {
+			if err := in.flush(ctx); err != nil {
+				return rows, err
+			}
+		}
+	}
+}
+
+// newRowReader returns a function that returns the next row and the number of its line.
+// The error is io.EOF after the last one.
+func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) {
+	head, _ := r.Peek(r.Size()) // the next Read returns the error
+	switch text := bytes.TrimSpace(head); {
+	case bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(text, '\r') >= 0:
+		return nil, errors.New("line 1: the lines end as on old Macs: save the file with the line ends of Unix or Windows")
+	case bytes.HasPrefix(text, []byte("```")):
+		return nil, errors.New("line 1: the code fence ``` was copied along with the text: remove it, and the one at the end")
+	case bytes.HasPrefix(text, []byte("[")):
+		return nil, errors.New("line 1: this is a JSON array: write one object per line, as jq -c '.[]' does")
+	case len(text) > 0 && text[0] != '{':
+		return readTable(r, head)
+	}
+
+	at := 0
+	return func() (*line, int, error) {
+		for {
+			text, err := r.ReadBytes('\n')
+			at++
+			if len(bytes.TrimSpace(text)) == 0 {
+				if err != nil {
+					return nil, at, err
+				}
+				continue
+			}
+			if err != nil && !errors.Is(err, io.EOF) {
+				return nil, at, err
+			}
+
+			l := new(line)
+			d := json.NewDecoder(bytes.NewReader(text))
+			d.DisallowUnknownFields()
+			if err := d.Decode(l); err != nil {
+				var versioned struct{ Format int }
+				_ = json.Unmarshal(text, &versioned) // 0 if it is not JSON
+				return nil, at, cmp.Or(checkFormat(versioned.Format), err)
+			}
+			if _, err := d.Token(); !errors.Is(err, io.EOF) {
+				return nil, at, errors.New("there is something after the JSON object")
+			}
+			return l, at, nil
+		}
+	}, nil
+}
+
+// checkFormat returns an error if a newer version of etcd-monitor has written a row, and
+// we could misunderstand it.
+func checkFormat(version int) error {
+	if version > formatVersion {
+		return fmt.Errorf(
+			"the export has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: import it with the newer version",
+			version, formatVersion)
+	}
+	return nil
+}
+
+func (in *importer) add(l *line) error {
+	if err := checkFormat(l.Format); err != nil {
+		return err
+	}
+	if l.Kind == store.EventKind && l.Time.IsZero() {
+		l.Time = store.EventTime(l.ID)
+	}
+
+	switch {
+	case l.Time.IsZero():
+		return errors.New("no time")
+	case l.Time.Unix() < 0:
+		return fmt.Errorf("%s is before 1970", l.Time.Format(time.RFC3339))
+	case l.Kind == store.PointKind, l.Kind == sumKind:
+		return in.addValues(l)
+	case !slices.Contains(store.Kinds, l.Kind):
+		return fmt.Errorf("%q is not a kind of history: one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joined(store.Kinds))
+	case l.ID == "":
+		return fmt.Errorf("the %s has no id", l.Kind)
+	case !json.Valid(l.Body) || string(l.Body) == "null":
+		return fmt.Errorf("the body of the %s is missing, or not JSON", l.Kind)
+	}
+
+	r := store.Record{Kind: l.Kind, ID: l.ID, Time: l.Time, Cluster: l.Cluster, Subject: l.Subject, Body: l.Body}
+	in.records = append(in.records, record{Record: r, source: cmp.Or(l.Source, in.h.source), imported: true})
+	return nil
+}
+
+func joined[T ~string](list []T) string {
+	texts := make([]string, len(list))
+	for i, t := range list {
+		texts[i] = string(t)
+	}
+	return strings.Join(texts, ", ")
+}
+
+// addValues takes a point or a sum.
+func (in *importer) addValues(l *line) error {
+	if l.Cluster == "" {
+		return errors.New("no cluster")
+	}
+
+	m := pointRow{member: member{cluster: l.Cluster}, label: l.Name, at: l.Time.Unix()}
+	if l.Member != "" {
+		id, err := strconv.ParseUint(l.Member, 16, 64)
+		if err != nil || id == 0 {
+			return fmt.Errorf("%q is not a member ID", l.Member)
+		}
+		m.id = cluster.ID(id)
+	}
+
+	for name, v := range l.Values {
+		i := slices.Index(columns, name)
+		if i < 0 {
+			return fmt.Errorf("%q is not a value: one of %s", name, joined(columns))
+		}
+		if v == nil {
+			continue
+		}
+		if !(*v >= 0 && *v < 1<<62) {
+			return fmt.Errorf("%s must be at least 0 and less than 2^62, not %g", name, *v)
+		}
+		m.values[i] = cluster.Known(int64(*v))
+	}
+
+	if l.Kind == store.PointKind {
+		in.points = append(in.points, m)
+		return nil
+	}
+
+	if l.Step <= 0 || stepStart(m.at, l.Step) != m.at {
+		return fmt.Errorf("a sum needs a positive step_seconds (%d) and a time that is a multiple of it (%s)", l.Step, l.Time.Format(time.RFC3339))
+	}
+	if len(l.Encoded) == 0 {
+		return errors.New("a sum needs the field sums: its values are only the means")
+	}
+	var r store.Row
+	if err := r.Decode(l.Encoded, true); err != nil {
+		return err
+	}
+
+	in.sums[l.Step] = append(in.sums[l.Step], sumRow{m, l.Encoded})
+	return nil
+}
+
+// flush writes the collected lines.
+func (in *importer) flush(ctx context.Context) error {
+	h := in.h
+	for i := range h.levels[1:] {
+		l := &h.levels[i+1]
+		if err := inParts(in.sums[l.step], func(some []sumRow) error { return in.writeSums(ctx, l, some) }); err != nil {
+			return err
+		}
+		if i == 0 {
+			for _, s := range in.sums[l.step] {
+				in.summed = max(in.summed, s.at+l.step)
+			}
+		}
+	}
+	clear(in.sums) // drops sums of resolutions that this database does not have
+	for batch := range slices.Chunk(in.points, 500) {
+		if err := inParts(batch, func(some []pointRow) error { return h.addPoints(ctx, some, in.summed) }); err != nil {
+			return err
+		}
+	}
+	err := h.writeRecords(ctx, in.records)
+	in.points, in.records, in.bytes = nil, nil, 0
+	return err
+}
+
+func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow) error {
+	h := in.h
+	var points []pointRow
+	for _, r := range rows {
+		points = append(points, r.pointRow)
+	}
+	if err := h.prepare(ctx, l, points); err != nil {
+		return err
+	}
+	return inTx(ctx, h.db, func(tx *sql.Tx) error {
+		return insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO NOTHING", rows,
+			func(r *sumRow) []any { return []any{h.ids[r.member], r.at, r.encoded} })
+	})
+}

@@ -1,0 +1,70 @@
+package sql
+
+import (
+	"context"
+	"database/sql"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	// markPause is the least time between two writes that only marks ask for. The marks of a
+	// busy fleet change with every round; those that come sooner wait for the next write.
+	markPause = time.Second
+	// markRetention removes the marks of clusters that are no longer monitored.
+	markRetention = 365 * 24 * time.Hour
+)
+
+// marks are the revision marks that wait to be written. They have no place in the queue of
+// records, from which they would push the events while the database is down.
+type marks struct {
+	waiting map[string]store.Record // the newest of each cluster, by ID
+	woke    time.Time               // when one last woke the writer
+}
+
+// keepMark replaces the waiting mark of a cluster. The caller holds mu.
+func (h *History) keepMark(r store.Record) {
+	if h.marks.waiting == nil {
+		h.marks.waiting = map[string]store.Record{}
+	}
+	h.marks.waiting[r.ID] = r
+
+	if time.Since(h.marks.woke) >= markPause {
+		h.marks.woke = time.Now()
+		background.Wake(h.wake)
+	}
+}
+
+// writeMarks writes the waiting marks. If it fails, they go on waiting.
+func (h *History) writeMarks(ctx context.Context) error {
+	h.mu.Lock()
+	waiting := maps.Clone(h.marks.waiting)
+	h.mu.Unlock()
+	if len(waiting) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	ids := slices.Sorted(maps.Keys(waiting)) // all processes use the same order, to avoid deadlocks
+	err := inTx(ctx, h.db, func(tx *sql.Tx) error {
+		return insert(ctx, tx, "etcd_records (kind, id, at, cluster, subject, source, body)",
+			"ON CONFLICT (kind, id) DO UPDATE SET at = excluded.at, source = excluded.source, body = excluded.body",
+			ids, func(id *string) []any {
+				r := waiting[*id]
+				return []any{string(r.Kind), sanitize(r.ID), r.Time.UnixMilli(), sanitize(r.Cluster), sanitize(r.Subject), h.source, sanitize(string(r.Body))}
+			})
+	})
+	if err != nil {
+		return err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.DeleteFunc(h.marks.waiting, func(id string, r store.Record) bool { return r.Time.Equal(waiting[id].Time) })
+	return nil
+}

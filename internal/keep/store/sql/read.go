@@ -1,0 +1,196 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// errNotYet is returned while there has been no connection to the database.
+var errNotYet = errors.New("the database has not answered yet")
+
+const (
+	// maxSeries bounds the members of a cluster in one result. The newest ones are
+	// returned.
+	maxSeries = 300
+	// maxRows bounds the rows of a result, each of half a kilobyte. If the requested
+	// step would need more, the result has a longer one.
+	maxRows = 100_000
+)
+
+// Open prepares a History whose Run is not called for reading. The file may be one that we
+// cannot write to.
+func (h *History) Open(ctx context.Context) error {
+	err := h.connect(ctx)
+	if err == nil || h.c.Path == "" {
+		return err
+	}
+
+	if readErr := h.reopenReadOnly(ctx); readErr != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.engine = sqliteFile{h.c.Path}
+	return nil
+}
+
+// Past implements store.Archive.
+func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	e, ok := h.connected()
+	if !ok {
+		return store.Past{}, errNotYet
+	}
+
+	past := store.Past{Source: e.name(), Labels: map[cluster.ID]string{}, Until: s.From}
+	members := map[int64]cluster.ID{}
+	var ids []int64
+	var id, member int64
+	var label string
+	const query = `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`
+	err := each(ctx, h.db, query, []any{sanitize(s.Cluster), maxSeries}, []any{&id, &member, &label}, func() error {
+		ids, members[id], past.Labels[cluster.ID(member)] = append(ids, id), cluster.ID(member), label
+		return nil
+	})
+	if err != nil {
+		return store.Past{}, err
+	}
+
+	if limit := maxRows / max(len(ids), 1); s.Step > 0 && s.To.Sub(s.From)/s.Step > time.Duration(limit) {
+		s.Step, s.Most = 0, limit
+	}
+	i, step := chooseLevel(h.levels, s, time.Now())
+	past.Step = step
+	from, to := stepStart(s.From.Unix(), seconds(step)), s.To.Unix()
+
+	for ; i >= 0 && from < to; i-- { // finer levels have what is not summed up yet
+		last := int64(-1)
+		l := &h.levels[i]
+		err := rowsOf(ctx, h.db, l, ids, from, to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
+			r.Member = members[id]
+			last = max(last, r.At.Unix())
+			past.Rows = store.Add(past.Rows, *r, step)
+		})
+		if err != nil {
+			return store.Past{}, err
+		}
+		if last >= 0 {
+			from = last + max(l.step, 1)
+			past.Until = time.Unix(last, 0).Add(h.rowPeriod(l)).UTC()
+		}
+	}
+
+	past.Rows = store.Merge(past.Rows, time.Time{}, step)
+	return past, nil
+}
+
+// rowPeriod returns the period that a row of a level stands for.
+func (h *History) rowPeriod(l *rollupLevel) time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return max(h.interval, time.Second, time.Duration(l.step)*time.Second)
+}
+
+// chooseLevel returns the level to read, and the step of the result. That is the
+// requested step, unless history of that age is only available at a coarser one.
+func chooseLevel(levels []rollupLevel, s store.Span, now time.Time) (int, time.Duration) {
+	want := seconds(s.Step)
+	if s.Step <= 0 {
+		want = seconds(s.To.Sub(s.From)) / int64(max(s.Most, 1))
+	}
+	best := 0
+	for i, l := range levels {
+		if l.step > 0 && (s.Step > 0 && l.step <= want && want%l.step == 0 || s.Step <= 0 && l.step <= 4*want) {
+			best = i
+		}
+	}
+	for best+1 < len(levels) && s.From.Unix() < now.Unix()-levels[best].keep-levels[best].step {
+		best++
+	}
+	unit := max(levels[best].step, 1)
+	step := (want + unit - 1) / unit * unit
+	if levels[best].step == 0 && s.Step <= 0 && want < 10 { // the original points
+		step = 0
+	}
+	return best, time.Duration(max(step, levels[best].step)) * time.Second
+}
+
+// Records implements store.Archive.
+func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if _, ok := h.connected(); !ok {
+		return nil, errNotYet
+	}
+	query, args := recordsQuery(f)
+	var records []store.Record
+	r := store.Record{Kind: f.Kind}
+	var at int64
+	var body []byte
+	err := each(ctx, h.db, query, args, []any{&r.ID, &at, &r.Cluster, &r.Subject, &body}, func() error {
+		r.Time, r.Body = time.UnixMilli(at).UTC(), body
+		records = append(records, r)
+		return nil
+	})
+	return records, err
+}
+
+// recordsQuery returns the query for the records that f selects, and its arguments.
+func recordsQuery(f store.RecordFilter) (query string, args arguments) {
+	query = `SELECT id, at, cluster, subject, body FROM etcd_records WHERE kind = ` + args.add(string(f.Kind))
+	if f.ID != "" {
+		query += " AND id = " + args.add(sanitize(f.ID))
+	}
+	if !f.Since.IsZero() {
+		query += " AND at >= " + args.add(f.Since.UnixMilli())
+	}
+
+	switch {
+	case f.BeforeID != "":
+		query += " AND (at, id) < (" + args.add(f.Before.UnixMilli(), sanitize(f.BeforeID)) + ")"
+	case !f.Before.IsZero():
+		query += " AND at < " + args.add(f.Before.UnixMilli())
+	}
+	if f.AfterID != "" {
+		query += " AND id > " + args.add(sanitize(f.AfterID))
+	}
+	if f.BelowID != "" {
+		query += " AND id < " + args.add(sanitize(f.BelowID))
+	}
+
+	if len(f.Subjects) > 0 {
+		var starts []string
+		for _, s := range f.Subjects {
+			starts = append(starts, fmt.Sprintf("substr(subject, 1, %d) = %s", utf8.RuneCountInString(s), args.add(sanitize(s))))
+		}
+		query += " AND (" + strings.Join(starts, " OR ") + ")"
+	}
+	if len(f.Clusters) > 0 {
+		var names []string
+		for _, c := range f.Clusters {
+			names = append(names, args.add(sanitize(c)))
+		}
+		query += " AND cluster IN (" + strings.Join(names, ", ") + ")"
+	}
+
+	switch {
+	case f.AfterID != "":
+		query += " ORDER BY id"
+	case f.BelowID != "":
+		query += " ORDER BY id DESC"
+	default:
+		query += " ORDER BY at DESC, id DESC"
+	}
+	if f.Limit > 0 {
+		query += fmt.Sprintf(" LIMIT %d", f.Limit)
+	}
+	return query, args
+}

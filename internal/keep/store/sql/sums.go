@@ -1,0 +1,264 @@
+package sql
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	maxSumTime     = 5 * time.Second // maximum time for summing up in one go, as new points have to wait meanwhile
+	maxFailed      = 10              // steps that fail before the rest waits for the next time, as all may have the same cause
+	sizeInterval   = time.Minute
+	expireInterval = time.Hour
+	// sumDelay is how long after its end a step is summed up. By then, most of its
+	// points have been written. If more arrive later, it is summed up again.
+	sumDelay = 30 // seconds
+)
+
+// maintenance does the maintenance of a database: sums, size and expiry. None of them waits
+// for the others: a step that cannot be summed up must not fill the disk.
+type maintenance struct {
+	sized, expired time.Time
+	failed         map[int]int64 // time of the last step that could not be summed up, by level
+}
+
+func (u *maintenance) run(ctx context.Context, h *History) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*writeTimeout)
+	defer cancel()
+	now := time.Now()
+	var errs []error
+
+	if err := u.sumUp(ctx, h, now); err != nil {
+		errs = append(errs, fmt.Errorf("sum up: %w", err))
+	}
+
+	if now.Sub(u.sized) >= sizeInterval {
+		used, free, err := h.engine.space(ctx, h.db)
+		if err != nil {
+			return errors.Join(append(errs, err)...)
+		}
+		h.mu.Lock()
+		h.stats.Used, h.stats.Free = used, free
+		h.mu.Unlock()
+		u.sized = now
+	}
+
+	if now.Sub(u.expired) >= expireInterval {
+		if err := h.expire(ctx, now); err != nil {
+			errs = append(errs, fmt.Errorf("remove expired history: %w", err))
+		} else {
+			u.expired = now
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// expire removes what is older than its retention time.
+func (h *History) expire(ctx context.Context, now time.Time) error {
+	var errs []error
+	for i := range h.levels {
+		l := &h.levels[i]
+		if err := h.engine.expire(ctx, h.db, l, now.Unix()-l.keep); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", l.table, err))
+		}
+	}
+	for kind, keep := range map[store.Kind]time.Duration{
+		store.EventKind: h.c.Events, store.AlertKind: h.c.Alerts, store.ChangeKind: h.c.Audit, store.BenchmarkKind: h.c.Benchmarks,
+		store.BackupKind: h.c.Backups, store.MarkKind: markRetention,
+	} {
+		if _, err := h.db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), now.Add(-keep).UnixMilli()); err != nil {
+			errs = append(errs, fmt.Errorf("%ss: %w", kind, err))
+		}
+	}
+	clear(h.ids) // labels may have changed
+	return errors.Join(errs...)
+}
+
+// sumUp sums up the steps that have ended, finest resolution first. Each
+// resolution is computed from the next finer one. A step that fails is tried again when
+// the later ones are done. The error is that of the first.
+func (u *maintenance) sumUp(ctx context.Context, h *History, now time.Time) (first error) {
+	began, failures := time.Now(), 0
+	if u.failed == nil {
+		u.failed = map[int]int64{}
+	}
+	for i := range h.levels[1:] {
+		for time.Since(began) < maxSumTime && failures < maxFailed {
+			at, err := h.sumOne(ctx, i+1, u.failed[i], now.Unix())
+			first = cmp.Or(first, err)
+			if at == 0 {
+				delete(u.failed, i)
+				break
+			}
+			if err != nil {
+				u.failed[i] = at
+				failures++
+			}
+		}
+	}
+	return first
+}
+
+// sumOne sums up the oldest pending step of a level that began after that time, and
+// returns its beginning; 0 if there was none.
+func (h *History) sumOne(ctx context.Context, i int, after, now int64) (at int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout) // new points wait meanwhile
+	defer cancel()
+	l := &h.levels[i]
+	var next sql.NullInt64
+	err = h.db.QueryRowContext(ctx, `SELECT min(at) FROM etcd_unsummed WHERE step = $1 AND at > $2 AND at <= $3`, l.step, after, now-l.step-sumDelay).Scan(&next)
+	if err != nil || !next.Valid {
+		return 0, err
+	}
+
+	at = next.Int64
+	if err := h.engine.prepare(ctx, h.db, l, at); err != nil {
+		return at, err
+	}
+	ids, err := column[int64](ctx, h.db, `SELECT id FROM etcd_series ORDER BY id`)
+	if err != nil {
+		return at, err
+	}
+
+	err = h.sumStep(ctx, i, at, ids, true)
+	if isOverLimit(err) && len(ids) > 1 {
+		// Rows that were written before, in smaller transactions, are no longer compressed.
+		err = inParts(ids, func(some []int64) error { return h.sumStep(ctx, i, at, some, false) })
+		if err == nil {
+			err = h.sumStep(ctx, i, at, ids, true)
+		}
+	}
+	return at, err
+}
+
+// sumStep writes the sums of some series, in one transaction. If these are all, the step
+// is done.
+func (h *History) sumStep(ctx context.Context, i int, at int64, ids []int64, all bool) error {
+	finer, l := &h.levels[i-1], &h.levels[i]
+	return inTx(ctx, h.db, func(tx *sql.Tx) error {
+		if err := h.engine.lock(ctx, tx, lockSums); err != nil {
+			return err
+		}
+
+		if all {
+			// This comes first, because it waits for transactions that are writing
+			// points of this step.
+			done, err := tx.ExecContext(ctx, `DELETE FROM etcd_unsummed WHERE step = $1 AND at = $2`, l.step, at)
+			if err != nil {
+				return err
+			}
+			if n, err := done.RowsAffected(); err != nil || n == 0 {
+				return err // another process was faster
+			}
+		}
+
+		sums := map[int64]*store.Row{}
+		for some := range slices.Chunk(ids, 500) {
+			err := rowsOf(ctx, tx, finer, some, at, at+l.step, true, func(id int64, r *store.Row) {
+				if sums[id] == nil {
+					sums[id] = &store.Row{}
+				}
+				sums[id].Append(r)
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if len(sums) == 0 {
+			return nil // the points came so late that the finer rows have expired: keep the existing sums
+		}
+
+		err := insert(ctx, tx, l.table+" (series, at, sums)", "ON CONFLICT (series, at) DO UPDATE SET sums = excluded.sums", slices.Sorted(maps.Keys(sums)),
+			func(id *int64) []any { return []any{*id, at, sums[*id].Encode()} })
+		if err != nil || !all || i+1 == len(h.levels) {
+			return err
+		}
+
+		next := h.levels[i+1].step
+		return markUnsummed(ctx, tx, next, []int64{stepStart(at, next)})
+	})
+}
+
+// querier is a database or a transaction.
+type querier interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+}
+
+// column returns the results of a query with one column.
+func column[T any](ctx context.Context, q querier, query string, args ...any) ([]T, error) {
+	var list []T
+	var v T
+	err := each(ctx, q, query, args, []any{&v}, func() error {
+		list = append(list, v)
+		return nil
+	})
+	return list, err
+}
+
+// each scans each row of the result into the same variables, and then calls do.
+func each(ctx context.Context, q querier, query string, args, into []any, do func() error) (err error) {
+	rows, err := q.QueryContext(ctx, query, args...)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return err
+		}
+		if err := do(); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// rowsOf reads the rows of some series in a period from a level, sorted by series
+// and time. It is faster without percentiles.
+func rowsOf(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, percentiles bool, do func(id int64, r *store.Row)) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	what := "sums"
+	if l.step == 0 {
+		what = strings.Join(columns, ", ")
+	}
+	list := strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
+	query := fmt.Sprintf(`SELECT series, at, %s FROM %s WHERE series IN (%s) AND at >= $1 AND at < $2 ORDER BY series, at`, what, l.table, list)
+
+	var id, at int64
+	var sums sql.RawBytes
+	var values [store.NumMetrics]sql.NullInt64
+	into := []any{&id, &at, &sums}
+	if l.step == 0 {
+		into = into[:2]
+		for i := range values {
+			into = append(into, &values[i])
+		}
+	}
+
+	return each(ctx, q, query, []any{from, to}, into, func() error {
+		r := store.Row{At: time.Unix(at, 0).UTC()}
+		if l.step > 0 {
+			if err := r.Decode(sums, percentiles); err != nil {
+				return fmt.Errorf("%s of series %d at %d: %w", l.table, id, at, err)
+			}
+		}
+		for i, v := range values {
+			if l.step == 0 && v.Valid {
+				r.Sums[i] = store.SumOf(uint64(max(v.Int64, 0)))
+			}
+		}
+		do(id, &r)
+		return nil
+	})
+}

@@ -1,0 +1,281 @@
+package sql
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// write writes the whole queue in batches. A batch is written completely or stays
+// in the queue.
+func (h *History) write(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*writeTimeout)
+	defer cancel()
+	if err := h.connect(ctx); err != nil {
+		return err
+	}
+	err := drain(ctx, h, &h.points, h.writePoints, func(*pointRow) store.Kind { return store.PointKind })
+	if err != nil {
+		return err
+	}
+	if err := drain(ctx, h, &h.records, h.writeRecords, func(r *record) store.Kind { return r.Kind }); err != nil {
+		return err
+	}
+	return h.writeMarks(ctx)
+}
+
+// drain writes the items of a queue. If the database rejects a row permanently,
+// that row must not hold up the others: drain narrows the batch down to it and
+// drops it.
+func drain[T any](ctx context.Context, h *History, q *queue[T], write func(context.Context, []T) error, kind func(*T) store.Kind) error {
+	for batch := h.c.Batch; ; {
+		h.mu.Lock()
+		rows, next := q.head(batch)
+		h.mu.Unlock()
+		if len(rows) == 0 {
+			return nil
+		}
+
+		limited, cancel := context.WithTimeout(ctx, writeTimeout)
+		err := write(limited, rows)
+		cancel()
+		refused := err != nil && h.engine.isPermanent(err)
+		switch {
+		case refused && len(rows) > 1:
+			batch = (len(rows) + 7) / 8
+			continue
+		case refused:
+			h.log.Error("the database rejects a row of history, which is dropped", "err", err)
+		case err != nil:
+			return err
+		}
+
+		h.mu.Lock()
+		q.done(next)
+		count := h.stats.Written
+		if refused {
+			count, batch = h.stats.Dropped, h.c.Batch
+		}
+		for i := range rows {
+			count[string(kind(&rows[i]))]++
+		}
+		close(h.progress)
+		h.progress = make(chan struct{})
+		h.mu.Unlock()
+	}
+}
+
+// prepare creates the series and the partitions of a level that the points belong to.
+func (h *History) prepare(ctx context.Context, l *rollupLevel, points []pointRow) error {
+	if err := h.resolveSeries(ctx, points); err != nil {
+		return err
+	}
+	for _, m := range points { // engines remember the partitions that exist
+		if err := h.engine.prepare(ctx, h.db, l, m.at); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveSeries looks up the numbers of series that are not cached yet, and creates
+// missing ones.
+func (h *History) resolveSeries(ctx context.Context, points []pointRow) error {
+	labels := map[member]string{}
+	for _, m := range points {
+		if _, ok := h.ids[m.member]; !ok {
+			labels[m.member] = m.label
+		}
+	}
+	if len(labels) == 0 {
+		return nil
+	}
+
+	fresh := map[member]int64{}
+	err := inTx(ctx, h.db, func(tx *sql.Tx) error {
+		order := func(a, b member) int { return cmp.Or(cmp.Compare(a.cluster, b.cluster), cmp.Compare(a.id, b.id)) }
+		for _, m := range slices.SortedFunc(maps.Keys(labels), order) { // all processes use the same order, to avoid deadlocks
+			var id int64
+			err := tx.QueryRowContext(ctx, `INSERT INTO etcd_series (cluster, member, label) VALUES ($1, $2, $3)
+				ON CONFLICT (cluster, member) DO UPDATE SET label = excluded.label RETURNING id`, sanitize(m.cluster), int64(m.id), sanitize(labels[m])).Scan(&id)
+			if err != nil {
+				return err
+			}
+			fresh[m] = id
+		}
+		return nil
+	})
+
+	if err == nil { // otherwise the transaction was rolled back
+		maps.Copy(h.ids, fresh)
+	}
+	return err
+}
+
+// sanitize replaces characters that some databases reject.
+func sanitize(s string) string {
+	return strings.ReplaceAll(strings.ToValidUTF8(s, "\uFFFD"), "\x00", "\uFFFD")
+}
+
+// columns has the column of each store.Metric, in their order.
+var columns = func() (names []string) {
+	for _, f := range store.Metrics {
+		names = append(names, f.Column)
+	}
+	return names
+}()
+
+const maxLatency = 1<<31 - 1 // in microseconds; their columns have 32 bits
+
+// writePoints writes points in the order of their keys, to avoid deadlocks
+// between processes that write the same ones.
+func (h *History) writePoints(ctx context.Context, points []pointRow) error {
+	return inParts(points, func(some []pointRow) error { return h.addPoints(ctx, some, 0) })
+}
+
+// addPoints is like writePoints, but points older than summed are not summed up
+// again.
+func (h *History) addPoints(ctx context.Context, points []pointRow, summed int64) error {
+	if err := h.prepare(ctx, &h.levels[0], points); err != nil {
+		return err
+	}
+	points = slices.SortedStableFunc(slices.Values(points), func(a, b pointRow) int {
+		return cmp.Or(cmp.Compare(h.ids[a.member], h.ids[b.member]), cmp.Compare(a.at, b.at))
+	})
+	points = slices.CompactFunc(points, func(a, b pointRow) bool { return a.member == b.member && a.at == b.at })
+	return inTx(ctx, h.db, func(tx *sql.Tx) error {
+		err := insert(ctx, tx, "etcd_points (series, at, "+strings.Join(columns, ", ")+")", onPointConflict(), points, h.valuesOf)
+		if err != nil || len(h.levels) < 2 {
+			return err
+		}
+		var times []int64
+		for _, m := range points {
+			if m.at >= summed {
+				times = append(times, stepStart(m.at, h.levels[1].step))
+			}
+		}
+		return markUnsummed(ctx, tx, h.levels[1].step, times)
+	})
+}
+
+// onPointConflict returns the clause for rows that exist already. If two processes
+// monitored the same member at the same time, the values of the one that reached
+// it win.
+func onPointConflict() string {
+	var updates []string
+	for _, c := range columns {
+		updates = append(updates, c+" = excluded."+c)
+	}
+	return "ON CONFLICT (series, at) DO UPDATE SET " + strings.Join(updates, ", ") + // down takes precedence over unknown
+		" WHERE (coalesce(excluded.up, -1), coalesce(excluded.confirmed, -1)) > (coalesce(etcd_points.up, -1), coalesce(etcd_points.confirmed, -1))"
+}
+
+func (h *History) valuesOf(m *pointRow) []any {
+	row := []any{h.ids[m.member], m.at}
+	for i, v := range m.values {
+		switch n, known := v.Get(); {
+		case !known:
+			row = append(row, nil)
+		case store.Metrics[i].Scale > 1:
+			row = append(row, min(n, maxLatency))
+		default:
+			row = append(row, n)
+		}
+	}
+	return row
+}
+
+// markUnsummed marks steps that have to be summed up. The rows stay locked until the
+// transaction ends, so that the process that sums up sees everything it wrote.
+func markUnsummed(ctx context.Context, tx *sql.Tx, step int64, times []int64) error {
+	slices.Sort(times)
+	return insert(ctx, tx, "etcd_unsummed (step, at)", "ON CONFLICT (step, at) DO UPDATE SET at = excluded.at", slices.Compact(times),
+		func(at *int64) []any { return []any{step, *at} })
+}
+
+// maxPerInsert is the maximum number of rows per statement. Below it, only powers
+// of two are used, so that there are few different statements to prepare.
+const maxPerInsert = 128
+
+// insert writes rows. values returns as many values as into has columns.
+func insert[T any](ctx context.Context, tx *sql.Tx, into, after string, rows []T, values func(*T) []any) error {
+	for len(rows) > 0 {
+		n := maxPerInsert
+		for n > len(rows) {
+			n /= 2
+		}
+		var args arguments
+		tuples := make([]string, n)
+		for i := range tuples {
+			tuples[i] = "(" + args.add(values(&rows[i])...) + ")"
+		}
+		if _, err := tx.ExecContext(ctx, "INSERT INTO "+into+" VALUES "+strings.Join(tuples, ", ")+" "+after, args...); err != nil {
+			return err
+		}
+		rows = rows[n:]
+	}
+	return nil
+}
+
+// arguments are those of a statement.
+type arguments []any
+
+// add adds values, and returns their placeholders.
+func (a *arguments) add(values ...any) string {
+	placeholders := make([]string, len(values))
+	for i, v := range values {
+		*a = append(*a, v)
+		placeholders[i] = "$" + strconv.Itoa(len(*a))
+	}
+	return strings.Join(placeholders, ", ")
+}
+
+// dedupWindow is how far apart two processes may see the same event, because they query
+// the cluster at different times.
+const dedupWindow = 45 * time.Second
+
+// record is a record with the process that created it.
+type record struct {
+	store.Record
+
+	source   string
+	imported bool // it is old, and replaces nothing, not even the record of a backup
+}
+
+// writeRecords writes each record once. Every process that monitors a cluster
+// creates its own events; only those of the first one are written.
+func (h *History) writeRecords(ctx context.Context, records []record) error {
+	return inTx(ctx, h.db, func(tx *sql.Tx) error {
+		if err := h.engine.lock(ctx, tx, lockRecords); err != nil {
+			return err
+		}
+
+		for _, r := range records {
+			at, near := r.Time.UnixMilli(), int64(0)
+			if r.Kind == store.EventKind && r.Cluster != "" {
+				near = dedupWindow.Milliseconds()
+			}
+			onConflict := "DO NOTHING"
+			if !r.imported && r.Kind == store.BackupKind {
+				onConflict = "DO UPDATE SET body = excluded.body WHERE etcd_records.body <> excluded.body"
+			}
+
+			_, err := tx.ExecContext(ctx, `INSERT INTO etcd_records (kind, id, at, cluster, subject, source, body)
+				SELECT $1, $2, CAST($3 AS bigint), $4, $5, $6, $7 WHERE NOT EXISTS (
+					SELECT 1 FROM etcd_records WHERE kind = $1 AND at > $8 AND at < $9 AND cluster = $4 AND subject = $5 AND source <> $6
+				) ON CONFLICT (kind, id) `+onConflict,
+				string(r.Kind), sanitize(r.ID), at, sanitize(r.Cluster), sanitize(r.Subject), sanitize(r.source), sanitize(string(r.Body)), at-near, at+near)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,300 @@
+// Package app connects the parts: the clusters, the exporter, the benchmarks and the HTTP
+// server. It is the only package that imports all others. It does not handle flags or
+// signals, and never calls os.Exit.
+package app
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/api"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
+)
+
+// Options are all settings of an App.
+type Options struct {
+	Configuration
+	Web    httpserver.Options
+	Alerts Alerts
+	Events int // kept in memory; 0: 2000
+	// Storage is where history is stored permanently. The zero value stores none.
+	Storage config.Storage
+	API     config.API
+	// Identity configures authentication, in addition to Web.ConfigFile.
+	Identity config.Identity
+	AuditLog bool // log who changed what
+	// Alertmanagers are the URLs of one Alertmanager, or of the members of its cluster.
+	Alertmanagers []string
+	NoExport      bool     // serve no metrics
+	Dashboards    bool     // serve the Grafana dashboards
+	Prefix        string   // of all routes, as in /etcd; "" for none
+	ExternalURL   *url.URL // at which clients reach etcd-monitor; nil to use that of the request
+	Logger        *slog.Logger
+
+	// Load reads the configuration for a reload; nil if there is no file.
+	Load     func() (Configuration, error)
+	LogLevel *slog.LevelVar // of Logger; a reload may change it
+	// Path is the file that is checked every PollInterval, and reloaded if it has changed;
+	// 0 for never.
+	Path         string
+	PollInterval time.Duration
+
+	// Collectors enables and disables collectors by name; others have their default. The
+	// probes collector is enabled if Watch.Probe is.
+	Collectors map[string]bool
+
+	// LocalTimeout and LinearizableTimeout are the timeouts of requests to etcd; 0 means
+	// 2 s and 5 s.
+	LocalTimeout, LinearizableTimeout time.Duration
+}
+
+// Alerts has the settings for alerts from Alertmanager.
+type Alerts struct {
+	TokenFile string // has the token that Alertmanager must send; "" for none
+	Log       bool   // log the start and end of alerts
+	Keep      int    // changes kept in memory; 0: 1000
+}
+
+// App monitors the clusters and serves the results.
+type App struct {
+	opts          Options
+	naming        *config.Naming
+	exporter      *collector.Exporter
+	events        *store.Events
+	fleet         *fleet.Fleet
+	benchmarks    *jobs.Runner
+	operations    *ops.Jobs
+	remedies      *remedy.Controller
+	alerts        *alert.Receiver
+	am            *alert.Alertmanager
+	auditor       *api.Auditor
+	handler       http.Handler
+	storage       storage
+	startTime     time.Time
+	server        *httpserver.Server
+	scrapeTimeout atomic.Int64 // maximum duration of a scrape, a time.Duration; 0 for maxScrape
+	access        atomic.Pointer[config.Access]
+
+	activeConfig atomic.Pointer[config.File] // the active configuration
+
+	reloadMu        sync.Mutex // one at a time; guards what follows
+	lastReloadError string     // error of the last reload, "" if it succeeded
+}
+
+// New prepares everything and binds the listeners. Unreachable clusters are not an error.
+func New(o Options) (*App, error) {
+	naming := o.naming()
+	stored, err := openStorage(o.Storage, naming, o.Logger)
+	if err != nil {
+		return nil, err
+	}
+
+	a, err := assemble(o, naming, stored)
+	if err != nil {
+		stored.discard()
+		return nil, err
+	}
+
+	a.server, err = httpserver.New(a.opts.Web, a.handler, o.Logger)
+	if err != nil {
+		a.fleet.Stop()
+		stored.discard()
+		return nil, err
+	}
+	return a, nil
+}
+
+// Check returns the errors of New, except those of the moment: a port that is busy, or a
+// file that cannot be opened. It creates no file, port or connection.
+func Check(o Options) error {
+	if err := checkStorage(o.Storage); err != nil {
+		return err
+	}
+	a, err := assemble(o, o.naming(), storage{})
+	if err != nil {
+		return err
+	}
+	defer a.fleet.Stop()
+	return httpserver.Check(a.opts.Web, o.Logger)
+}
+
+// assemble connects the parts, except for the server.
+func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
+	probes := collector.NewProbes()
+	exporter, err := collector.New(collector.Options{Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site})
+	if err != nil {
+		return nil, err
+	}
+
+	events := store.NewEvents(o.Events, time.Now(), stored.records)
+	a := &App{opts: o, exporter: exporter, events: events, storage: stored, startTime: time.Now(), fleet: fleet.New(fleet.Options{
+		Logger: o.Logger, Sink: probes, Events: events, Keeper: stored.points, Records: stored.records, Archive: stored.archive,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+	})}
+	a.naming, naming.LabelsOf = naming, a.fleet.ConfiguredLabels
+	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)
+	a.operations = ops.NewJobs(o.Logger)
+	a.remedies = remedy.New(remedy.Options{
+		Logger: o.Logger, Views: a.fleet.Latest, Events: events,
+		View: a.fleet.View, Clusters: a.fleet.Configs, Jobs: a.operations,
+	})
+	exporter.ShowRemedies(a.policyMetrics)
+	exporter.ShowLocks(a.lockMetrics)
+
+	alerts := alert.Options{
+		Logger: o.Logger, Naming: naming, Console: o.Alerts.Log, Keep: o.Alerts.Keep,
+		May: api.MayNotify, Counts: exporter.Notifications(), Events: events,
+	}
+	if stored.history != nil {
+		alerts.Storage = stored.history
+		a.benchmarks.KeepIn(stored.history)
+		exporter.ShowStorage(stored.history.Stats)
+	}
+	a.alerts = alert.New(alerts)
+
+	a.am = alert.NewAlertmanager(o.Alertmanagers, naming)
+	var source page.Alertmanager
+	if a.am != nil {
+		a.am.LogTo(o.Logger)
+		source = a.am
+	}
+
+	var changes *slog.Logger
+	if o.AuditLog {
+		changes = o.Logger
+	}
+	a.auditor = api.NewAuditor(changes, stored.records)
+	a.remedies.Audit = a.auditor.Kept().Add
+
+	o.Web.Refused, o.Web.Wrap = a.auditor.Refused, api.UniformErrors(o.Prefix, o.Logger)
+	o.Web.Open, o.Web.Vital, o.Web.AnyHost = api.OpenPaths(o.Prefix), api.VitalPaths(o.Prefix), api.AnyHost(o.Prefix)
+	o.Web.Authenticator = httpserver.NewAuthenticator(o.Identity, o.Prefix, o.Logger)
+	if o.ExternalURL != nil {
+		o.Web.Hosts = append(o.Web.Hosts, o.ExternalURL.Hostname())
+	}
+
+	a.handler = api.New(api.Options{
+		Fleet: a.fleet, Exporter: exporter, Logger: o.Logger, Events: events, Alerts: a.alerts, Alertmanager: source,
+		Benchmarks: a.benchmarks, Operations: a.operations, Remedies: a.remedies,
+		Access: func() config.Access { return *a.access.Load() }, Login: o.Web.Authenticator.Login(), Auditor: a.auditor, Archive: stored.archive,
+		Settings: o.API, DefaultCluster: a.defaultCluster, Ctl: a.ctl, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.scrapeCap,
+		Site: naming.Site, NoExport: o.NoExport, Dashboards: o.Dashboards, Prefix: o.Prefix, ExternalURL: o.ExternalURL,
+	})
+
+	if err := a.apply(o.Settings); err != nil {
+		a.fleet.Stop()
+		return nil, err
+	}
+
+	exporter.Reloaded(true, time.Now())
+	a.activeConfig.Store(o.File)
+	a.logConfiguration(o.Configuration)
+
+	if o.Alerts.TokenFile != "" {
+		o.Web.Tokens = append(o.Web.Tokens, httpserver.Token{
+			Name: "alertmanager", File: o.Alerts.TokenFile, Path: o.Prefix + api.WebhookPath,
+		})
+	}
+	a.opts.Web = o.Web
+	return a, nil
+}
+
+// Addrs returns the addresses of the listeners.
+func (a *App) Addrs() []net.Addr { return a.server.Addrs() }
+
+// Run monitors and serves until ctx ends. Then it shuts down gracefully: it accepts no new
+// requests, completes the running ones, cleans up after probes, and closes connections.
+func (a *App) Run(ctx context.Context) error {
+	defer a.startHistoryWriter()() // after everything else has stopped
+	defer a.fleet.Stop()
+	defer a.am.Close()
+	a.fleet.Start()
+
+	ctx, cancel := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	defer background.Wait() // benchmarks must clean up
+	defer a.operations.Stop()
+	defer cancel() // the server may end by itself if a listener fails
+
+	background.Go(func() { a.benchmarks.Keep(ctx) })
+	background.Go(func() { a.remedies.Run(ctx) })
+	background.Go(func() { a.poll(ctx) })
+	background.Go(func() { a.refill(ctx) })
+	return a.server.Run(ctx) // returns when the last request has ended
+}
+
+// apply applies the settings, either all or none.
+func (a *App) apply(s Settings) error {
+	if err := s.Benchmark.Validate(); err != nil {
+		return err
+	}
+	if err := a.checkLabels(s.Clusters); err != nil {
+		return err
+	}
+	if err := a.fleet.Apply(fleet.Settings{Clusters: s.Clusters, Schedule: s.Watch, History: s.History}); err != nil {
+		return err
+	}
+
+	a.access.Store(&s.Access)
+	a.scrapeTimeout.Store(int64(s.CollectorTimeout))
+	a.exporter.ShowProbes(s.Watch.Probe.Enabled)
+	s.Benchmark.Gateway.Naming = a.naming
+	a.benchmarks.Follow(s.Benchmark)
+	s.Remedies.File = a.opts.Path
+	a.remedies.Follow(s.Remedies)
+	return nil
+}
+
+// defaultCluster returns the cluster for requests that name none.
+func (a *App) defaultCluster() string {
+	if f := a.activeConfig.Load(); f != nil {
+		return f.DefaultCluster()
+	}
+	if names := a.fleet.Names(); len(names) > 0 {
+		return names[0]
+	}
+	return ""
+}
+
+// ctl returns the start of a command line of ctl for a cluster. It names the configuration file if
+// there is one, because that may have a login for operations.
+func (a *App) ctl(name string) string {
+	if a.opts.Path != "" {
+		return "etcd-monitor ctl --config.file=" + config.ShellQuote(a.opts.Path) + " --cluster=" + config.ShellQuote(name)
+	}
+	for _, c := range a.fleet.Configs() {
+		if c.Name == name {
+			return c.Ctl()
+		}
+	}
+	return "etcd-monitor ctl" // A reload has just removed the cluster.
+}
+
+// maxScrape is the maximum duration of a scrape. The server's write timeout is slightly
+// longer.
+const maxScrape = 30 * time.Second
+
+// WriteTimeout is the httpserver.Options.WriteTimeout that the longest scrape requires.
+const WriteTimeout = maxScrape + 5*time.Second
+
+func (a *App) scrapeCap() time.Duration {
+	if t := time.Duration(a.scrapeTimeout.Load()); t > 0 {
+		return min(t, maxScrape)
+	}
+	return maxScrape
+}

@@ -1,0 +1,143 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	promstore "github.com/etcd-monitor/etcd-monitor/internal/keep/store/prometheus"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+)
+
+// storage is the permanent storage of history. Its zero value stores nothing.
+type storage struct {
+	history *sql.History  // nil if etcd-monitor stores nothing itself
+	archive store.Archive // nil for none
+	points  store.Keeper  // nil if there is no storage, or Prometheus has the points
+	records store.Keeper  // nil if there is no storage of our own
+}
+
+// openStorage opens the configured storage. A file that is not writable is an error.
+func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (storage, error) {
+	var s storage
+	if c.Writes() {
+		history, err := sql.New(c, log)
+		if err != nil {
+			return storage{}, fmt.Errorf("storage: %w", err)
+		}
+		s = storage{history: history, archive: history, points: history, records: history}
+		log.Info("storing history permanently", "home", history.Name())
+	}
+	if c.Prometheus == nil {
+		return s, nil
+	}
+	reader, err := promstore.New(*c.Prometheus, naming, log)
+	if err != nil {
+		s.discard()
+		return storage{}, fmt.Errorf("storage.prometheus: %w", err)
+	}
+	// Points that Prometheus has are not stored twice.
+	s.points, s.archive = nil, splitArchive{reader, s.history}
+	return s, nil
+}
+
+// checkStorage returns the errors of openStorage that are in the configuration.
+func checkStorage(c config.Storage) error {
+	if err := sql.Check(c); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if c.Prometheus != nil {
+		if _, err := promstore.New(*c.Prometheus, nil, slog.New(slog.DiscardHandler)); err != nil {
+			return fmt.Errorf("storage.prometheus: %w", err)
+		}
+	}
+	return nil
+}
+
+// discard closes a storage that will not be used.
+func (s storage) discard() {
+	if s.history != nil {
+		_ = s.history.Close() // nothing was written
+	}
+}
+
+// splitArchive is an archive with points in Prometheus, and records in a database if there is one.
+type splitArchive struct {
+	*promstore.Reader
+
+	history *sql.History
+}
+
+// Records implements store.Archive.
+func (b splitArchive) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
+	if b.history == nil {
+		return nil, nil
+	}
+	return b.history.Records(ctx, f)
+}
+
+// startHistoryWriter writes history in the background. The function that it returns stops that,
+// and waits until everything is written.
+func (a *App) startHistoryWriter() (stop func()) {
+	if a.storage.history == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var writer sync.WaitGroup
+	writer.Go(func() { a.storage.history.Run(ctx) })
+	return func() {
+		cancel()
+		writer.Wait()
+	}
+}
+
+const (
+	refillLimit         = 1000 // maximum number of records of each kind that are loaded at the start
+	refillRetryInterval = 5 * time.Second
+)
+
+// refill loads the records of earlier processes into memory, as soon as the database
+// responds.
+func (a *App) refill(ctx context.Context) {
+	if a.storage.history == nil {
+		return
+	}
+
+	// Backups are not among them, because they are listed from their location.
+	for _, r := range []struct {
+		kind   store.Kind
+		limit  int
+		refill func([]store.Record)
+	}{
+		{kind: store.EventKind, limit: refillLimit, refill: func(r []store.Record) { a.events.Refill(store.ValuesOf[store.Event](r)) }},
+		{kind: store.AlertKind, limit: refillLimit, refill: func(r []store.Record) { a.alerts.Refill(store.ValuesOf[alert.Alert](r)) }},
+		{kind: store.ChangeKind, limit: refillLimit, refill: func(r []store.Record) { a.auditor.Kept().Refill(store.ValuesOf[store.Change](r)) }},
+		// Fewer benchmarks are loaded, because their reports may be large.
+		{kind: store.BenchmarkKind, limit: jobs.Kept, refill: func(r []store.Record) { a.benchmarks.Refill(store.ValuesOf[jobs.Run](r)) }},
+	} {
+		for level := slog.LevelWarn; ; level = slog.LevelDebug { // Only the first failure is worth a warning.
+			records, err := a.storage.history.Records(ctx, store.RecordFilter{Kind: r.kind, Before: a.startTime, Limit: r.limit})
+			if err == nil {
+				slices.Reverse(records)
+				r.refill(records)
+				break
+			}
+
+			if ctx.Err() != nil {
+				return
+			}
+			a.opts.Logger.Log(ctx, level, "cannot load earlier records yet", "kind", r.kind, "err", err)
+			if !background.Sleep(ctx, refillRetryInterval) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/discover"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Loader is config.Load or config.Reload.
+type Loader func(file string, o config.Overrides) (*config.File, []config.Warning, error)
+
+// LoadConfig calls load, but ends with ctx even if the file is a pipe to which nobody writes.
+func LoadConfig(ctx context.Context, load Loader, file string, o config.Overrides) (*config.File, []config.Warning, error) {
+	var warnings []config.Warning
+	f, err := textfile.Await(ctx, func() (f *config.File, err error) {
+		f, warnings, err = load(file, o)
+		return f, err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	return f, warnings, nil
+}
+
+// SelectCluster returns the cluster with that name or, without a name, the only cluster.
+func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, error) {
+	var names []string
+	for _, c := range clusters {
+		if c.Name == name || name == "" && len(clusters) == 1 {
+			return c, nil
+		}
+		names = append(names, c.Name)
+	}
+	if len(names) == 0 {
+		return config.Cluster{}, errors.New("the configuration has no clusters")
+	}
+	if name == "" {
+		return config.Cluster{}, fmt.Errorf("--cluster is required, because the configuration has several clusters: %s", strings.Join(names, ", "))
+	}
+	return config.Cluster{}, fmt.Errorf("--cluster: there is no cluster %q, use one of %s", name, strings.Join(names, ", "))
+}
+
+// WithEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.
+func WithEndpoints(ctx context.Context, c config.Cluster) (_ config.Cluster, err error) {
+	if c.Endpoints, err = discover.Find(ctx, c); err != nil {
+		return c, fmt.Errorf("cluster %s: %w", c.Name, err)
+	}
+	return c, nil
+}

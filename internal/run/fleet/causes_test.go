@@ -1,0 +1,106 @@
+package fleet
+
+import (
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+)
+
+// oneMember feeds causes with the intervals of a single member, ten seconds each.
+type oneMember struct {
+	causes      causes
+	now         time.Time
+	cpu, hashed float64 // its counters
+	silent      bool    // its metrics cannot be read
+}
+
+// interval lets one pass in which reads take that long, and returns the cause at its end.
+func (m *oneMember) interval(took time.Duration, reasons ...cluster.HealthReason) *cause.Verdict {
+	for range 10 {
+		m.now = m.now.Add(time.Second)
+		m.causes.probed(1, observe.OpReadSerializable, probeResult{ended: m.now, took: time.Millisecond})
+		m.causes.probed(1, observe.OpReadLinearizable, probeResult{ended: m.now, took: time.Millisecond})
+	}
+	m.causes.probed(1, observe.OpReadLinearizable, probeResult{ended: m.now.Add(-time.Second), took: took})
+
+	m.cpu++
+	digest := cluster.Digest{At: m.now, Values: []cluster.DigestValue{{Name: cluster.DigestCPU, Value: m.cpu}, {Name: cluster.DigestHashSeconds, Value: m.hashed}}}
+	if m.silent {
+		digest = cluster.Digest{}
+	}
+	m.causes.measure(map[cluster.ID]string{1: "a"}, map[cluster.ID]cluster.Digest{1: digest}, time.Time{}, m.now)
+
+	return m.causes.explain(&View{
+		Verdict:    cluster.Verdict{Members: []cluster.Member{{ID: 1, Label: "a", Started: true}}},
+		Health:     cluster.Health{Reasons: reasons},
+		Thresholds: []config.Threshold{{Name: config.ThresholdMaxLatency, Value: 0.1}},
+	}, false, m.now)
+}
+
+func TestCauseOutlastsTheIncident(t *testing.T) {
+	m := oneMember{now: time.Now()}
+	for range 10 {
+		if got := m.interval(time.Millisecond); got != nil {
+			t.Fatalf("a quick cluster has the cause %+v", got)
+		}
+	}
+
+	m.hashed += 3
+	began := m.now
+	for got := m.interval(3 * time.Second); m.now.Sub(began) <= causeKept; got = m.interval(time.Millisecond) {
+		if got == nil || got.Findings[0].Kind != cause.Maintenance || got.At.Sub(began) > 3*causePeriod {
+			t.Fatalf("after %v, the cause is %+v", m.now.Sub(began), got)
+		}
+	}
+
+	for range 6 {
+		m.interval(time.Millisecond)
+	}
+	if got := m.interval(time.Millisecond); got != nil {
+		t.Errorf("after %v, the cause is still %+v", m.now.Sub(began), got)
+	}
+}
+
+// A cluster that is slow by its health always gets an answer, if only that the cause is unknown.
+func TestCauseOfPoorHealth(t *testing.T) {
+	m := oneMember{now: time.Now()}
+	m.interval(time.Millisecond)
+
+	got := m.interval(time.Millisecond, cluster.HealthReason{Code: "reads_slow", Text: "Reads are slow."})
+	if got == nil || got.Named() || got.Symptom != "Reads are slow." {
+		t.Errorf("got %+v", got)
+	}
+	if got := m.interval(time.Millisecond, cluster.HealthReason{Code: "certificate_expiring"}); got != nil {
+		t.Errorf("a certificate has the cause %+v", got)
+	}
+}
+
+func TestRestartIsNoSymptom(t *testing.T) {
+	m := oneMember{now: time.Now(), cpu: 100}
+	m.interval(time.Millisecond)
+	m.interval(time.Millisecond)
+
+	m.cpu = 0
+	if got := m.interval(3 * time.Second); got != nil {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// However long a member's metrics were missing, its counters are never compared with nothing.
+func TestCountersAfterASilence(t *testing.T) {
+	for silence := range 20 {
+		m := oneMember{now: time.Now()}
+		for i := range 10 + silence + 10 {
+			m.silent = i >= 10 && i < 10+silence
+			m.interval(time.Millisecond)
+
+			if load, known := m.causes.byMember[1].measured.Load.Get(); known && load.CPU != cluster.Known(0.1) {
+				t.Fatalf("interval %d, with %d silent ones: it uses %v cores", i, silence, load.CPU)
+			}
+		}
+	}
+}

@@ -1,0 +1,318 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// event is something that happened, in two forms: a store.Event, and a log line.
+type event struct {
+	store.Event
+	line  string // log message; constant
+	attrs []slog.Attr
+}
+
+// eventTypes has the severity and the log message of each type of event.
+var eventTypes = map[store.EventType]struct {
+	severity store.Severity
+	line     string
+}{
+	store.ClusterConnected:   {store.Info, "connected"},
+	store.ClusterUnreachable: {store.Critical, "cluster does not answer"},
+	store.ClusterReachable:   {store.Info, "cluster answers again"},
+	store.QuorumLost:         {store.Critical, "quorum lost"},
+	store.QuorumRestored:     {store.Info, "quorum restored"},
+	store.ClusterReplaced:    {store.Warning, "another cluster answers"},
+	store.RevisionWentBack:   {store.Critical, "revision went back"},
+	store.MemberDataDiffers:  {store.Critical, "member has other data"},
+	store.LeaderChanged:      {store.Info, "leader changed"},
+	store.SplitBrainDetected: {store.Critical, "split brain"},
+	store.SplitBrainCleared:  {store.Info, "split brain is over"},
+	store.PartitionDetected:  {store.Warning, "member seems cut off from the others"},
+	store.PartitionHealed:    {store.Info, "member is no longer cut off"},
+	store.MemberAdded:        {store.Info, "member added"},
+	store.MemberRemoved:      {store.Info, "member removed"},
+	store.MemberPromoted:     {store.Info, "member promoted"},
+	store.MemberStarted:      {store.Info, "member started"},
+	store.MemberDown:         {store.Warning, "member is down"},
+	store.MemberUp:           {store.Info, "member is up again"},
+	store.MemberStalled:      {store.Warning, "member stalled"},
+	store.VersionChanged:     {store.Info, "version changed"},
+	store.AlarmRaised:        {store.Critical, "alarm raised"},
+	store.AlarmCleared:       {store.Info, "alarm cleared"},
+	store.EndpointFailed:     {store.Warning, "endpoint did not return its status"},
+	store.EndpointAnswers:    {store.Info, "endpoint returns its status again"},
+	store.EndpointsFound:     {store.Info, "endpoints found"},
+	store.KeysChanged:        {store.Info, "keys changed"},
+	store.KeysFell:           {store.Warning, "number of keys fell"},
+	store.EndpointsNotFound:  {store.Warning, "endpoints not found"},
+}
+
+// newEvent returns an event about member, or about the whole cluster if member is
+// "". The attributes appear both in the event's data and in the log line.
+func newEvent(kind store.EventType, member, message string, attrs ...slog.Attr) event {
+	t := eventTypes[kind]
+	e := event{
+		Event: store.Event{Type: kind, Severity: t.severity, Member: member, Message: message, Data: make(map[string]any, len(attrs))},
+		line:  t.line, attrs: attrs,
+	}
+	if member != "" {
+		e.attrs = append([]slog.Attr{slog.String("member", member)}, attrs...)
+	}
+	for _, a := range attrs {
+		if a.Key != "" {
+			e.Data[a.Key] = a.Value.Any()
+		}
+	}
+	return e
+}
+
+// at sets the time of an event and its cluster.
+func (e event) at(t time.Time, cluster string) event {
+	e.Time, e.Cluster = t.UTC(), cluster
+	return e
+}
+
+// publish logs the events and stores them.
+func (m *monitor) publish(events ...event) {
+	list := make([]store.Event, len(events))
+	for i, e := range events {
+		m.log.LogAttrs(context.Background(), e.Severity.Level(), e.line, e.attrs...) //nolint:sloglint // eventTypes has the messages, all of them constant
+		list[i] = e.Event
+	}
+	m.opts.Events.Add(list...)
+}
+
+// transition is a round together with what was known before it.
+type transition struct {
+	before    cluster.Verdict  // the latest round before; its Start is zero if there was none
+	quorum    cluster.Verdict  // the last round that determined the quorum; may be older than before
+	lastState lastState        // from earlier rounds
+	after     cluster.Verdict  // this round
+	answers   []cluster.Answer // of this round
+	changes   []cluster.Change // counted by cluster.Track
+	endpoints int              // number of endpoints of the cluster
+}
+
+// late reports whether the round began before the latest one, as rounds may end
+// out of order.
+func (t transition) late() bool { return t.after.Start.Before(t.before.Start) }
+
+// events returns one event for each thing that this round shows to have changed.
+// Nothing is reported for a state that persists, nor for a good state that was
+// never otherwise. A late round can only bring news about the quorum, because
+// that takes long to find out.
+func (t transition) events() []event {
+	var events []event
+	switch {
+	case t.late():
+		events = t.quorumEvents()
+	case t.before.Start.IsZero():
+		events = slices.Concat(t.first(), t.endpointEvents(), t.stateEvents(), t.quorumEvents())
+	default:
+		events = slices.Concat(t.clusterEvents(), t.changeEvents(), t.stateEvents(), t.quorumEvents(), t.endpointEvents())
+	}
+	events = fold(events)
+	for i := range events {
+		events[i] = events[i].at(t.after.Start, t.after.Cluster)
+	}
+	return events
+}
+
+// maxAlike bounds the events of one type that a round can cause. A hostile
+// cluster may present hundreds of new members in each round.
+const maxAlike = 10
+
+// fold drops the events of a type beyond maxAlike. The last one kept says how
+// many were dropped.
+func fold(events []event) []event {
+	if len(events) <= maxAlike {
+		return events
+	}
+	last, count := map[store.EventType]int{}, map[store.EventType]int{}
+	var kept []event
+	for _, e := range events {
+		if count[e.Type]++; count[e.Type] <= maxAlike {
+			last[e.Type] = len(kept)
+			kept = append(kept, e)
+		}
+	}
+	for kind, n := range count {
+		if n > maxAlike {
+			e := &kept[last[kind]]
+			e.Message += fmt.Sprintf(", and %d more like this", n-maxAlike)
+			e.Data["more"] = n - maxAlike
+			e.attrs = append(e.attrs, slog.Int("more", n-maxAlike))
+		}
+	}
+	return kept
+}
+
+// first returns how the first round finds the cluster.
+func (t transition) first() []event {
+	v := t.after
+	if !v.Up {
+		return []event{t.unreachable()}
+	}
+	if len(v.Members) == 0 { // etcd rejects our requests
+		return nil
+	}
+	leader, version := t.label(v.Leader.Leader), versionOf(v)
+	message := "Connected: " + cluster.Count(len(v.Members), "member")
+	if leader != "" {
+		message += ", " + leader + " leads"
+	}
+	if version != "" {
+		message += ", version " + version
+	}
+	return []event{newEvent(store.ClusterConnected, "", message,
+		slog.Int("members", len(v.Members)), optAttr("voters", v.Voters), optAttr("quorum", v.HasQuorum),
+		slog.String("leader", leader), slog.String("version", version))}
+}
+
+func (t transition) unreachable() event {
+	return newEvent(store.ClusterUnreachable, "", "No endpoint answers", slog.Int("endpoints", t.endpoints))
+}
+
+func (t transition) clusterEvents() []event {
+	switch v := t.after; {
+	case v.Up && !t.before.Up:
+		return []event{newEvent(store.ClusterReachable, "", "The cluster answers again")}
+	case !v.Up && t.before.Up:
+		return []event{t.unreachable()}
+	}
+	return nil
+}
+
+func (t transition) endpointEvents() []event {
+	var events []event
+	was := map[string]cluster.EndpointFailure{}
+	for _, f := range t.before.Failed {
+		was[f.Endpoint] = f
+	}
+	for _, f := range t.after.Failed {
+		if was[f.Endpoint].Failure.Reason != f.Failure.Reason {
+			events = append(events, endpointFailed(f))
+		}
+		delete(was, f.Endpoint)
+	}
+	for _, a := range t.answers { // an endpoint that is no longer asked has not recovered
+		if f, failed := was[a.Endpoint]; failed && a.Status != nil {
+			events = append(events, newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" returns its status again", slog.String("endpoint", a.Endpoint)))
+		}
+	}
+	return events
+}
+
+func endpointFailed(f cluster.EndpointFailure) event {
+	return newEvent(store.EndpointFailed, f.Member, fmt.Sprintf("%s did not return its status: %s", f.Endpoint, f.Failure.Reason),
+		slog.String("endpoint", f.Endpoint), slog.String("reason", string(f.Failure.Reason)), slog.String("err", f.Failure.Text))
+}
+
+// changeEvents returns the events for the changes that cluster.Track counted.
+func (t transition) changeEvents() []event {
+	var events []event
+	for _, c := range t.changes {
+		switch c.Kind {
+		case cluster.LeaderChanged:
+			from, to := t.label(c.From.Leader), t.label(c.To.Leader)
+			message := fmt.Sprintf("%s is the new leader, after %s", to, from)
+			if from == to {
+				message = to + " was elected again"
+			}
+			events = append(events, newEvent(store.LeaderChanged, to, message,
+				slog.String("from", from), slog.String("to", to), slog.Uint64("term", c.To.Term)))
+		case cluster.MembershipChanged:
+			events = append(events, t.membershipEvents(c)...)
+		case cluster.ClusterReplaced:
+			events = append(events, newEvent(store.ClusterReplaced, "",
+				fmt.Sprintf("Another cluster answers at these endpoints, as after a restore from a snapshot: cluster ID %s, before %s", c.New, c.Old),
+				slog.String("from", c.Old.String()), slog.String("to", c.New.String())))
+		}
+	}
+	return events
+}
+
+func (t transition) membershipEvents(c cluster.Change) []event {
+	var events []event
+	find := func(list []cluster.ListedMember, id cluster.ID) int {
+		return slices.IndexFunc(list, func(m cluster.ListedMember) bool { return m.ID == id })
+	}
+
+	for _, m := range c.Before {
+		if find(c.After, m.ID) < 0 {
+			label := t.label(m.ID)
+			events = append(events, newEvent(store.MemberRemoved, label, label+" was removed"))
+		}
+	}
+
+	for _, m := range c.After {
+		label := t.label(m.ID)
+		i := find(c.Before, m.ID)
+		switch {
+		case i < 0 && m.IsLearner:
+			events = append(events, newEvent(store.MemberAdded, label, label+" was added, as a learner", slog.Bool("learner", true)))
+		case i < 0:
+			events = append(events, newEvent(store.MemberAdded, label, label+" was added", slog.Bool("learner", false)))
+		case c.Before[i].IsLearner && !m.IsLearner:
+			events = append(events, newEvent(store.MemberPromoted, label, label+" was promoted to a voting member"))
+		}
+	}
+	return events
+}
+
+func (t transition) quorumEvents() []event {
+	v := t.after
+	has, known := v.HasQuorum.Get()
+	had := t.quorum.HasQuorum.Or(true) // A first verdict is an event only if the quorum is lost.
+	if !known || !v.Start.After(t.quorum.Start) || has == had {
+		return nil
+	}
+	kind, message := store.QuorumLost, "The quorum is lost"
+	if has {
+		kind, message = store.QuorumRestored, "The quorum is back"
+	}
+	up, upKnown := v.VotersUp.Get()
+	voters, votersKnown := v.Voters.Get()
+	if upKnown && votersKnown {
+		message += fmt.Sprintf(": %d of %s up", up, cluster.Count(voters, "voter"))
+	}
+	return []event{newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))}
+}
+
+// optAttr returns the empty attribute, which is left out, if the value is unknown.
+func optAttr[T any](key string, o cluster.Opt[T]) slog.Attr {
+	value, known := o.Get()
+	if !known {
+		return slog.Attr{}
+	}
+	return slog.Any(key, value)
+}
+
+// label returns the current label of a member, or its last one if it is gone. It
+// returns the ID of a member that is not known, and "" for ID 0.
+func (t transition) label(id cluster.ID) string {
+	if m, ok := t.lastState.members[id]; ok && t.after.Member(id) == nil {
+		return m.label
+	}
+	if id == 0 {
+		return ""
+	}
+	return t.after.LabelOf(id)
+}
+
+// versionOf returns the version of the first member that has a Status.
+func versionOf(v cluster.Verdict) string {
+	for i := range v.Members {
+		if st := v.Members[i].Status; st != nil {
+			return st.Version
+		}
+	}
+	return ""
+}

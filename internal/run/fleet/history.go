@@ -1,0 +1,67 @@
+package fleet
+
+import (
+	"context"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// History returns the points of a cluster after since, oldest first, one per
+// MetricsInterval. Points identify members by ID; see Labels for their names. The
+// only error is ErrUnknownCluster.
+func (f *Fleet) History(name string, since time.Time) ([]store.Point, error) {
+	return from(f, name, func(m *monitor) []store.Point { return m.store.Points(since) })
+}
+
+// archiveRetry is the wait before asking an archive again that did not
+// answer.
+const archiveRetry = 2 * time.Second
+
+// refill loads the points of earlier processes into memory, as soon as the
+// archive returns them.
+func (m *monitor) refill(ctx context.Context, interval time.Duration) {
+	if m.opts.Archive == nil || m.refilled {
+		return
+	}
+
+	for {
+		select {
+		case m.refills <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
+
+		now := time.Now()
+		past, err := m.opts.Archive.Past(ctx, store.Span{
+			Cluster: m.name, From: now.Add(-time.Duration(m.store.Room()) * interval), To: now, Step: interval, Aggregate: store.Worst,
+		})
+		<-m.refills
+		if err == nil {
+			if !past.Partial { // otherwise the gaps would stay, and requests would not reach the archive
+				m.store.Refill(store.PointsOf(past.Rows))
+			}
+			m.refilled = true
+			return
+		}
+
+		m.log.Debug("no history of earlier processes yet", "err", err)
+		if !background.Sleep(ctx, archiveRetry) {
+			return
+		}
+	}
+}
+
+// Changes returns the last changes of leader and membership, oldest first. The
+// only error is ErrUnknownCluster.
+func (f *Fleet) Changes(name string) ([]cluster.Change, error) {
+	return from(f, name, func(m *monitor) []cluster.Change { return m.store.Changes() })
+}
+
+// Labels returns the labels of the current members of a cluster. The map must not
+// be changed. The only error is ErrUnknownCluster.
+func (f *Fleet) Labels(name string) (map[cluster.ID]string, error) {
+	return from(f, name, func(m *monitor) map[cluster.ID]string { return m.labels.all() })
+}

@@ -1,0 +1,35 @@
+package fleet
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+)
+
+// The first change is reported at once. A flood of further ones is reported every
+// ten seconds, with only a few of their keys.
+func TestSumUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		changes := make(chan []observe.KeyChange)
+		began := time.Now()
+		var summaries []string
+		go sumUp(t.Context(), changes, func(k keyChanges) {
+			summaries = append(summaries, fmt.Sprintf("%v: %d puts, %d deletes, %d names", time.Since(began), k.puts, k.deletes, len(k.keys)))
+		})
+		changes <- []observe.KeyChange{{Key: "a"}}
+		for i := range 100 {
+			time.Sleep(100 * time.Millisecond)
+			changes <- []observe.KeyChange{{Key: fmt.Sprint(i % 50)}, {Key: "a", Deleted: true}}
+		}
+		time.Sleep(time.Minute)
+		changes <- []observe.KeyChange{{Key: "b", Deleted: true}}
+		synctest.Wait()
+		want := []string{"0s: 1 puts, 0 deletes, 1 names", "10s: 99 puts, 99 deletes, 5 names", "20s: 1 puts, 1 deletes, 2 names", "1m10s: 0 puts, 1 deletes, 1 names"}
+		if fmt.Sprint(summaries) != fmt.Sprint(want) {
+			t.Errorf("got  %q\nwant %q", summaries, want)
+		}
+	})
+}

@@ -1,0 +1,179 @@
+package fleet
+
+import (
+	"cmp"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// lastState keeps the last known state of things that not every round can determine.
+// If a member goes down, is in an unknown state for a while, and is still down
+// after that, this is one event. It is immutable; its zero value is empty.
+type lastState struct {
+	split   cluster.SplitBrain
+	alarms  map[cluster.Alarm]string // raised alarms, with the label of the member
+	members map[cluster.ID]memberState
+}
+
+type memberState struct {
+	label     string
+	started   bool
+	up        cluster.Opt[bool]
+	partition cluster.Opt[bool]
+	version   string // "" until it is known
+}
+
+// next returns the state after one more round.
+func (k lastState) next(v cluster.Verdict) lastState {
+	k.split.ClusterID = newer(k.split.ClusterID, v.SplitBrain.ClusterID)
+	k.split.Leaders = newer(k.split.Leaders, v.SplitBrain.Leaders)
+	if alarms, reported := alarmsOf(v); reported {
+		k.alarms = alarms
+	}
+
+	members := make(map[cluster.ID]memberState, len(v.Members))
+	for i := range v.Members {
+		m := &v.Members[i]
+		before := k.members[m.ID]
+		now := memberState{
+			label: m.Label, started: before.started || m.Started, version: before.version,
+			up: newer(before.up, m.Up), partition: newer(before.partition, m.Partition),
+		}
+		if m.Status != nil {
+			now.version = cmp.Or(m.Status.Version, now.version)
+		}
+		members[m.ID] = now
+	}
+
+	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && len(members)+len(k.members) <= maxLabels {
+		// Without a confirmed member list, no member counts as removed.
+		for id, m := range k.members {
+			if _, ok := members[id]; !ok {
+				members[id] = m
+			}
+		}
+	}
+	k.members = members
+	return k
+}
+
+func newer[T any](before, now cluster.Opt[T]) cluster.Opt[T] {
+	if now.OK {
+		return now
+	}
+	return before
+}
+
+// alarmsOf returns the raised alarms. reported is false if no member reported its
+// alarms.
+func alarmsOf(v cluster.Verdict) (raised map[cluster.Alarm]string, reported bool) {
+	reported = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
+	return maps.Collect(v.ActiveAlarms), reported
+}
+
+// stateEvents returns an event for each state that differs from the last known
+// one.
+func (t transition) stateEvents() []event {
+	return slices.Concat(t.splitEvents(), t.memberEvents(), t.alarmEvents())
+}
+
+func (t transition) splitEvents() []event {
+	before, now := t.lastState.split, t.lastState.next(t.after).split
+	was := cluster.IsTrue(before.ClusterID) || cluster.IsTrue(before.Leaders)
+	split := cluster.IsTrue(now.ClusterID) || cluster.IsTrue(now.Leaders)
+	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", now.Leaders)}
+	switch {
+	case cluster.IsTrue(now.Leaders) && !cluster.IsTrue(before.Leaders):
+		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: two leaders are confirmed at the same time", attrs...)}
+	case split && !was:
+		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: the endpoints belong to different clusters", attrs...)}
+	case was && !split:
+		return []event{newEvent(store.SplitBrainCleared, "", "The split brain is over")}
+	}
+	return nil
+}
+
+func (t transition) memberEvents() []event {
+	var events []event
+	for i := range t.after.Members {
+		m := &t.after.Members[i]
+		before, seen := t.lastState.members[m.ID]
+		add := func(kind store.EventType, message string, attrs ...slog.Attr) {
+			events = append(events, newEvent(kind, m.Label, message, attrs...))
+		}
+
+		if m.Started && seen && !before.started {
+			add(store.MemberStarted, m.Label+" has started")
+		}
+		switch was := before.up.Or(true); { // A first verdict is an event only if the member is down.
+		case cluster.IsFalse(m.Up) && was && m.Started:
+			why := t.whyDown(m.Label)
+			add(store.MemberDown, m.Label+" is down: "+string(why), slog.String("reason", string(why)))
+		case cluster.IsTrue(m.Up) && !was:
+			add(store.MemberUp, m.Label+" is up again")
+		}
+
+		switch was := cluster.IsTrue(before.partition); {
+		case cluster.IsTrue(m.Partition) && !was:
+			add(store.PartitionDetected, m.Label+" answers, but seems to be cut off from the other members")
+		case cluster.IsFalse(m.Partition) && was:
+			add(store.PartitionHealed, m.Label+" is no longer cut off")
+		}
+
+		if m.Status != nil && m.Status.Version != "" && before.version != "" && m.Status.Version != before.version {
+			add(store.VersionChanged, m.Label+" runs "+m.Status.Version+" now, after "+before.version,
+				slog.String("from", before.version), slog.String("to", m.Status.Version))
+		}
+	}
+	return events
+}
+
+// whyDown returns why the member's first failed endpoint failed.
+func (t transition) whyDown(label string) cluster.Reason {
+	for _, f := range t.after.Failed {
+		if f.Member == label {
+			return f.Failure.Reason
+		}
+	}
+	return cluster.ReasonOther
+}
+
+func (t transition) alarmEvents() []event {
+	now, reported := alarmsOf(t.after)
+	if !reported {
+		return nil
+	}
+
+	var events []event
+	sorted := func(alarms map[cluster.Alarm]string) []cluster.Alarm {
+		return slices.SortedFunc(maps.Keys(alarms), func(a, b cluster.Alarm) int {
+			return cmp.Or(cmp.Compare(alarms[a], alarms[b]), cmp.Compare(a.Type, b.Type))
+		})
+	}
+
+	for _, a := range sorted(now) {
+		if _, known := t.lastState.alarms[a]; !known {
+			text := now[a] + " has raised the alarm " + a.Type
+			if a.Member == cluster.NoMember {
+				text = "The alarm " + a.Type + " was raised, and names no member"
+			}
+			events = append(events, newEvent(store.AlarmRaised, now[a], text, slog.String("alarm", a.Type)))
+		}
+	}
+
+	for _, a := range sorted(t.lastState.alarms) {
+		if _, still := now[a]; !still {
+			label := t.lastState.alarms[a]
+			text := "The alarm " + a.Type + " of " + label + " is cleared"
+			if a.Member == cluster.NoMember {
+				text = "The alarm " + a.Type + " is cleared"
+			}
+			events = append(events, newEvent(store.AlarmCleared, label, text, slog.String("alarm", a.Type)))
+		}
+	}
+	return events
+}

@@ -1,0 +1,96 @@
+package fleet
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+)
+
+// partly is an archive that returns one point.
+type partly struct {
+	store.Archive
+
+	partial bool
+}
+
+func (p partly) Past(_ context.Context, s store.Span) (store.Past, error) {
+	row := store.Row{At: s.To.Add(-time.Minute)}
+	row.Sums[store.Up] = store.SumOf(1)
+	return store.Past{Rows: []store.Row{row}, Partial: p.partial}, nil
+}
+
+// History with gaps is not loaded into memory, where nobody would see that it has them.
+func TestRefillIsComplete(t *testing.T) {
+	t.Parallel()
+	for _, partial := range []bool{false, true} {
+		m := &monitor{opts: Options{Archive: partly{partial: partial}}, store: store.New(store.Options{}), refills: make(chan struct{}, 1)}
+		m.refill(t.Context(), time.Second)
+		if n := len(m.store.Points(time.Time{})); n == 0 != partial {
+			t.Errorf("partial %v: %d points", partial, n)
+		}
+	}
+}
+
+// slowArchive takes a second for each answer.
+type slowArchive struct{ partly }
+
+func (a slowArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	<-time.After(time.Second)
+	return a.partly.Past(ctx, s)
+}
+
+// Hundreds of clusters that load their history at once would need hundreds of megabytes.
+func TestRefillsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := New(Options{Archive: slowArchive{}})
+		defer f.Stop()
+		began := time.Now()
+		var wg sync.WaitGroup
+		for range 5 * maxRefills {
+			m, err := f.newMonitor(config.Cluster{Endpoints: []string{"http://127.0.0.1:1"}}, config.History{})
+			etcdtest.OK(t, err)
+			wg.Go(func() {
+				defer m.close()
+				m.refill(t.Context(), time.Second)
+			})
+		}
+		wg.Wait()
+		if took := time.Since(began); took != 5*time.Second {
+			t.Errorf("all have their history after %v, want five turns of a second", took)
+		}
+	})
+}
+
+// askedArchive calls a function for each request.
+type askedArchive struct {
+	partly
+
+	asked func()
+}
+
+func (a askedArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
+	a.asked()
+	return a.partly.Past(ctx, s)
+}
+
+// Loading history takes whole cores, which the first connections need.
+func TestRefillsWaitForTheFirstRounds(t *testing.T) {
+	t.Parallel()
+	distant, ready := fake.New(t, 1), make(chan bool, 1)
+	distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
+	var f *Fleet
+	f = New(Options{Archive: askedArchive{asked: func() { ready <- f.Ready() }}})
+	defer f.Stop()
+	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"blue": distant})))
+	f.Start()
+	if !<-ready {
+		t.Error("history was loaded before the first round had ended")
+	}
+}

@@ -1,0 +1,231 @@
+package httpserver
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"maps"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/prometheus/exporter-toolkit/web"
+	"go.yaml.in/yaml/v2"
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// configFile is exporter-toolkit's web configuration file. The toolkit exports no function
+// to read it, so this code must be consistent with web.Validate.
+type configFile struct {
+	path string
+
+	mu     sync.Mutex // guards what follows
+	text   []byte     // from which config was parsed
+	config *web.Config
+}
+
+// read returns the current content of the file. The result is shared: do not change it.
+func (f *configFile) read() (*web.Config, error) {
+	text, err := textfile.ReadRegular(f.path, config.MaxFile) // for each request
+	if err != nil {
+		return nil, fmt.Errorf("web configuration: %w", err)
+	}
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.config != nil && bytes.Equal(text, f.text) {
+		return f.config, nil
+	}
+
+	if err := config.CheckExpansion(text); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+	}
+
+	c := &web.Config{
+		TLSConfig:  web.TLSConfig{MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13},
+		HTTPConfig: web.HTTPConfig{HTTP2: true},
+	}
+	err = yaml.UnmarshalStrict(text, c)
+	if err != nil {
+		err = cmp.Or(config.SyntaxError(text), err)
+	}
+	if err := cmp.Or(config.FindMisprint(text), err); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+	}
+	if err := checkHeaders(c.HTTPConfig.Header); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+	}
+
+	c.TLSConfig.SetDirectory(filepath.Dir(f.path))
+	f.text, f.config = text, c
+	return c, nil
+}
+
+// checkConfig rejects what web.Validate rejects, except that certificates and keys may be
+// saved by any editor.
+func checkConfig(c *web.Config) error {
+	for name, hash := range c.Users {
+		if _, err := bcrypt.Cost([]byte(hash)); err != nil {
+			return fmt.Errorf("the password of the user %q: %w", name, err)
+		}
+	}
+	if !c.TLSConfig.IsEnabled() {
+		return nil
+	}
+	_, err := tlsConfig(c.TLSConfig)
+	return err
+}
+
+// tlsConfig returns TLS settings with what their files contain now. The toolkit would skip
+// authorities that it cannot read.
+func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
+	certFile, keyFile := cmp.Or(c.TLSCertPath, "cert"), cmp.Or(c.TLSKeyPath, "key")
+	for _, f := range []struct{ path, text *string }{
+		{&c.TLSCertPath, &c.TLSCert}, {&c.TLSKeyPath, (*string)(&c.TLSKey)}, {&c.ClientCAs, &c.ClientCAsText},
+	} {
+		if *f.path == "" {
+			continue
+		}
+		text, err := textfile.ReadPEM(*f.path)
+		if err != nil {
+			return nil, err
+		}
+		*f.path, *f.text = "", string(text)
+	}
+
+	settings, err := web.ConfigToTLSConfig(&c)
+	if err != nil && c.TLSCert != "" && c.TLSKey != "" {
+		if _, why := textfile.KeyPair([]byte(c.TLSCert), []byte(c.TLSKey)); why != nil {
+			return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, why)
+		}
+	}
+	return settings, err
+}
+
+// checkPurpose rejects a file that should protect the server but does not: an empty file,
+// for example after a failed deployment, or one with an empty section for users or
+// certificates. A file that only sets headers is valid.
+func (f *configFile) checkPurpose() error {
+	text, err := textfile.ReadRegular(f.path, config.MaxFile)
+	if err != nil {
+		return fmt.Errorf("web configuration: %w", err)
+	}
+	var sections map[string]any
+	if err := yaml.Unmarshal(text, &sections); err != nil {
+		return fmt.Errorf("web configuration %s: %w", f.path, err)
+	}
+
+	lacks := ""
+	for _, section := range []struct{ name, entries string }{
+		{"basic_auth_users", "user"}, {"tls_server_config", "certificate"},
+	} {
+		if value, ok := sections[section.name]; ok && empty(value) {
+			lacks = fmt.Sprintf("has no %s under %s", section.entries, section.name)
+		}
+	}
+	maps.DeleteFunc(sections, func(_ string, value any) bool { return empty(value) })
+	if lacks == "" && len(sections) == 0 {
+		lacks = "is empty"
+	}
+
+	if lacks == "" {
+		return nil
+	}
+	return fmt.Errorf("web configuration %s %s, so it would not protect the server: complete it, or start without --web.config.file if this is intended", f.path, lacks)
+}
+
+// empty reports whether a YAML section is empty.
+func empty(section any) bool {
+	entries, isMapping := section.(map[any]any)
+	return section == nil || isMapping && len(entries) == 0
+}
+
+// settable has the headers that a web configuration may set, with their allowed values;
+// nil for any.
+var settable = map[string][]string{
+	"Content-Security-Policy":   nil,
+	"Strict-Transport-Security": nil,
+	"X-Content-Type-Options":    {"nosniff"},
+	"X-Frame-Options":           {"deny", "sameorigin"},
+	"X-XSS-Protection":          nil,
+}
+
+func checkHeaders(headers map[string]string) error {
+	for name, value := range headers {
+		values, ok := settable[name]
+		if !ok {
+			return fmt.Errorf("header %q cannot be set", name)
+		}
+		if len(values) > 0 && !slices.Contains(values, value) {
+			return fmt.Errorf("header %s is %q, want one of %q", name, value, values)
+		}
+	}
+	return nil
+}
+
+// secure prepares srv for TLS if the web configuration has a section for it, and reports
+// whether it has. That is decided once; certificates, authorities and the requirements for
+// clients are read for each connection. If they have become invalid, the last valid ones
+// remain in use: without a handshake, no client could even be told that something is wrong.
+func (g *guard) secure(srv *http.Server) (bool, error) {
+	c, err := g.file.read()
+	if err != nil || !c.TLSConfig.IsEnabled() {
+		return false, err
+	}
+	srv.TLSConfig, err = tlsConfig(c.TLSConfig)
+	if err != nil {
+		return false, fmt.Errorf("web configuration %s: %w", g.file.path, err)
+	}
+	if !c.HTTPConfig.HTTP2 {
+		srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
+	}
+
+	var mu sync.Mutex // guards the variables below
+	var valid *tls.Config
+	problem := ""
+	srv.TLSConfig.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		fresh, err := g.currentTLS(srv.TLSNextProto["h2"] != nil) // net/http sets it unless HTTP/2 is disabled
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil {
+			valid, problem = fresh, ""
+			return fresh, nil
+		}
+		if text := err.Error(); text != problem { // not for every connection
+			problem = text
+			g.log.Error("web configuration is invalid, the last valid certificate remains in use", "err", err)
+		}
+		if valid == nil {
+			return nil, err
+		}
+		return valid, nil
+	}
+	return true, nil
+}
+
+// currentTLS returns the TLS settings that the files contain now.
+func (g *guard) currentTLS(http2 bool) (*tls.Config, error) {
+	c, err := g.file.read()
+	if err != nil {
+		return nil, err
+	}
+	fresh, err := tlsConfig(c.TLSConfig)
+	if err != nil {
+		return nil, err
+	}
+	cert, err := fresh.GetCertificate(nil) // reads the files again, which may be gone later
+	if err != nil {
+		return nil, err
+	}
+	fresh.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return cert, nil }
+	if http2 {
+		fresh.NextProtos = append(fresh.NextProtos, "h2")
+	}
+	fresh.NextProtos = append(fresh.NextProtos, "http/1.1")
+	return fresh, nil
+}

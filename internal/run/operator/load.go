@@ -1,0 +1,178 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+)
+
+const (
+	// loaders is how many Secrets are read at a time.
+	loaders = 8
+	// secretTimeout is the timeout for reading one.
+	secretTimeout = 10 * time.Second
+	// readsPerSecond limits how often Secrets are read again. We may not watch them, as that
+	// would give us all Secrets of their namespaces. Most of the client's rate limit stays free
+	// for objects that have changed.
+	readsPerSecond = 15
+)
+
+// load turns one object into a target. before is its Secret as an earlier process has left it in
+// the volume, or nil.
+func (o *operator) load(ctx context.Context, key string, before *secret) {
+	if ctx.Err() != nil {
+		return
+	}
+	object := o.clusters.get(key)
+	if object == nil {
+		o.toLoad.Forget(key)
+		o.store(key, nil)
+		return
+	}
+
+	o.mu.Lock()
+	last, count := o.loaded[key], len(o.loaded)
+	if last != nil || o.published != nil {
+		before = nil
+	}
+	o.mu.Unlock()
+
+	var lastFailure readFailure
+	if last != nil && last.UID == object.GetUID() {
+		before = last.secret
+	}
+	if last != nil && last.Generation == object.GetGeneration() && maps.Equal(last.Annotations, object.GetAnnotations()) {
+		lastFailure = last.readFailure
+	}
+
+	t := decode(object)
+	if t.fault != nil || secretName(&t.EtcdCluster) == "" {
+		o.store(key, t)
+		return
+	}
+
+	err := o.addSecret(ctx, t, before, lastFailure)
+	if ctx.Err() != nil {
+		return
+	}
+	o.store(key, t)
+
+	if err != nil && !definite(err) {
+		o.metrics.errors.WithLabelValues("read_secret").Inc()
+		o.toLoad.AddRateLimited(key)
+		return
+	}
+	o.toLoad.Forget(key)
+	o.toLoad.AddAfter(key, jitteredPeriod(o.interval, count, readsPerSecond))
+}
+
+// jitteredPeriod returns the pause between two turns of one of count objects, so that all of them together
+// stay below a rate. It varies, because objects that began together should not stay together.
+func jitteredPeriod(least time.Duration, count, perSecond int) time.Duration {
+	period := max(least, time.Duration(count)*time.Second/time.Duration(perSecond))
+	return period - rand.N(period/5)
+}
+
+// decode returns the target for an object, without its Secret and its status.
+func decode(object *unstructured.Unstructured) *target {
+	t := &target{}
+	spec, _ := object.Object["spec"].(map[string]any)
+	t.fault = runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &t.Spec)
+	t.ObjectMeta = metav1.ObjectMeta{
+		Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), Generation: object.GetGeneration(),
+		CreationTimestamp: object.GetCreationTimestamp(), Annotations: object.GetAnnotations(),
+	}
+
+	name := secretName(&t.EtcdCluster)
+	if problems := validation.IsDNS1123Subdomain(name); t.fault == nil && name != "" && len(problems) > 0 {
+		t.fault = fmt.Errorf("%q is not the name of a Secret: %s", name, problems[0])
+		if strings.Contains(name, "/") {
+			t.fault = fmt.Errorf("the Secret %q must be named without a namespace, and be in that of this object", name)
+		}
+	}
+	return t
+}
+
+// addSecret reads the Secret of a target. If that fails, the target keeps the content from before,
+// so that the cluster stays monitored while its Secret is replaced or the API server is down.
+func (o *operator) addSecret(ctx context.Context, t *target, before *secret, lastFailure readFailure) (err error) {
+	name := secretName(&t.EtcdCluster)
+	t.secret, err = o.readSecret(ctx, t.Namespace, name)
+	if err == nil {
+		return nil
+	}
+
+	t.readFailure = readFailure{reason: "Unreadable", text: fmt.Sprintf("the Secret %s cannot be read: %v", name, err)}
+	switch {
+	case apierrors.IsNotFound(err):
+		t.readFailure = readFailure{reason: "NotFound", text: fmt.Sprintf("the Secret %s does not exist in the namespace %s", name, t.Namespace)}
+	case apierrors.IsForbidden(err):
+		t.readFailure.reason = "Forbidden"
+	}
+	if t.readFailure.reason == lastFailure.reason {
+		t.readFailure = lastFailure // The text may differ each time, and each change is published.
+	}
+
+	if before != nil && before.Name == name {
+		t.secret = before
+	} else {
+		t.fault = t.readFailure
+	}
+	return err
+}
+
+// definite reports whether an error about a Secret will last until somebody changes something.
+func definite(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
+
+func (o *operator) readSecret(ctx context.Context, namespace, name string) (*secret, error) {
+	ctx, cancel := context.WithTimeout(ctx, secretTimeout)
+	defer cancel()
+	object, err := o.reader.Resource(secretResource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+
+	var content corev1.Secret
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &content); err != nil {
+		return nil, err
+	}
+	return newSecret(name, string(content.UID), content.Data), nil
+}
+
+// store replaces the target of an object, or removes it with nil, and has it published if it differs.
+func (o *operator) store(key string, t *target) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if t != nil && !o.secretFits(t) {
+		t.secret, t.fault = nil, errSecretTooLarge
+	}
+	last := o.loaded[key]
+	if reflect.DeepEqual(last, t) {
+		return
+	}
+
+	if t == nil {
+		delete(o.loaded, key)
+	} else {
+		o.loaded[key] = t
+	}
+	if t != nil && t.secret != nil && t.readFailure.reason != "" && (last == nil || last.readFailure.reason != t.readFailure.reason) {
+		o.Logger.Warn("an earlier copy of a Secret stays in use", "cluster", key, "err", t.readFailure)
+	}
+
+	o.outdated = true
+	background.Wake(o.loadedMore)
+}

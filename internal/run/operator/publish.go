@@ -1,0 +1,155 @@
+package operator
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// keepPublishing writes the configuration whenever a target or the base has changed, until ctx ends.
+func (o *operator) keepPublishing(ctx context.Context) {
+	for !o.allLoaded() {
+		pause(ctx, o.interval/50, nil)
+		if ctx.Err() != nil {
+			return
+		}
+	}
+
+	var written []byte // the base of the last configuration; nil if it has failed
+	for ctx.Err() == nil {
+		began, next := time.Now(), o.interval
+		base, err := textfile.ReadRegular(o.Config, config.MaxFile)
+		if err == nil {
+			outdated := o.takeOutdated()
+			if outdated || written == nil || !bytes.Equal(base, written) {
+				err = o.publish(base)
+			}
+		}
+
+		written = base
+		if err != nil {
+			written, next = nil, o.interval/5
+		}
+		o.noteRejection(err)
+
+		// A burst of changes must not keep a processor busy.
+		pause(ctx, time.Since(began), nil)
+		pause(ctx, next, o.loadedMore)
+	}
+}
+
+// allLoaded reports whether every object has had its first turn. A configuration before that would
+// take clusters away from an exporter that has outlasted the last operator.
+func (o *operator) allLoaded() bool {
+	if !o.clusters.complete() {
+		return false
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all := true
+	o.clusters.each(func(object *unstructured.Unstructured) {
+		all = all && o.loaded[keyOf(object)] != nil
+	})
+	return all
+}
+
+func (o *operator) takeOutdated() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	outdated := o.outdated
+	o.outdated = false
+	return outdated
+}
+
+// noteRejection records why the configuration was not written, or nil if it was.
+func (o *operator) noteRejection(err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if err != nil {
+		o.metrics.errors.WithLabelValues("write_configuration").Inc()
+	}
+	if err != nil && (o.rejection == nil || withoutVersion(o.rejection.Error()) != withoutVersion(err.Error())) {
+		o.Logger.Error("the configuration was not updated", "err", err)
+	}
+	o.rejection = err
+}
+
+// publish writes the configuration with all targets, and has the status of those written that
+// have changed.
+func (o *operator) publish(base []byte) error {
+	o.mu.Lock()
+	var targets []*target
+	for _, t := range o.loaded {
+		targets = append(targets, new(*t)) // The volume may find a fault in it.
+	}
+	o.mu.Unlock()
+
+	slices.SortFunc(targets, func(a, b *target) int { return strings.Compare(a.label(), b.label()) })
+	if err := o.volume.write(base, targets); err != nil {
+		return err
+	}
+	if err := o.volume.markComplete(); err != nil {
+		return err
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	version := o.versions.add(config.HashOf(o.volume.files[configFile]))
+	published := map[string]*target{}
+	for _, t := range targets {
+		before := o.published[t.label()]
+		t.version, t.publishedAt = version, time.Now()
+		if before != nil && sameEntry(before, t) {
+			t.version, t.publishedAt = before.version, before.publishedAt
+		}
+		published[t.label()] = t
+
+		if t.fault != nil && (before == nil || before.fault == nil || before.fault.Error() != t.fault.Error()) {
+			o.Logger.Warn("cluster is not monitored", "cluster", t.label(), "err", t.fault)
+		}
+		if !reflect.DeepEqual(before, t) {
+			o.reportSoon(t.label())
+		}
+	}
+	o.published = published
+	return nil
+}
+
+// sameEntry reports whether two targets are the same to the exporter.
+func sameEntry(a, b *target) bool {
+	return a.fault == nil && b.fault == nil && reflect.DeepEqual(a.secret, b.secret) && slices.Equal(endpoints(&a.EtcdCluster), endpoints(&b.EtcdCluster))
+}
+
+// versions numbers the configurations that were published, to tell which one the exporter runs.
+type versions struct {
+	last   int
+	byHash map[string]int
+}
+
+// keptVersions is how many are remembered. The exporter loads a new one within seconds.
+const keptVersions = 100
+
+// add returns the number of a new configuration.
+func (v *versions) add(hash string) int {
+	if v.byHash == nil {
+		v.byHash = map[string]int{}
+	}
+	v.last++
+	v.byHash[hash] = v.last
+	maps.DeleteFunc(v.byHash, func(_ string, number int) bool { return number <= v.last-keptVersions })
+	return v.last
+}
+
+// has reports whether an exporter with that configuration has the target as it is now. An older
+// exporter reports no hash.
+func (v *versions) has(hash string, t *target) bool { return hash == "" || v.byHash[hash] >= t.version }

@@ -1,0 +1,166 @@
+package alert
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	// requestTimeout is how long all requests for one response may take together.
+	requestTimeout = 5 * time.Second
+	// cacheTTL is how long a response is cached.
+	cacheTTL = 3 * time.Second
+	// maxResponse is the maximum size of a response.
+	maxResponse = 16 << 20
+	// originFilter selects the alerts of our rules, as Alertmanager may have thousands of others.
+	originFilter = `origin=~"exporter|native|apiserver"`
+	// shadowFilter leaves out EtcdFaultKnown and its twin, which only repeat other alerts to mute their consequences.
+	shadowFilter = `fault_severity=""`
+)
+
+// Active is the current state of an alert in Alertmanager.
+type Active struct {
+	Alert
+	State       string   // active, suppressed or unprocessed
+	SilencedBy  []string // IDs of silences
+	InhibitedBy []string // fingerprints of alerts
+}
+
+// Alertmanager reads alerts and silences from a single Alertmanager or a cluster. It is safe for
+// concurrent use.
+type Alertmanager struct {
+	urls   []string
+	naming *config.Naming
+	client *http.Client
+	log    *slog.Logger
+
+	alerts   cachedResponse[[]Active]
+	silences cachedResponse[[]Silence]
+}
+
+// cachedResponse caches a response. Concurrent callers wait for the same request.
+type cachedResponse[T any] struct {
+	mu    sync.Mutex // held during a request; guards what follows
+	at    time.Time
+	value T
+	err   error
+}
+
+// NewAlertmanager returns nil without URLs.
+func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
+	if len(urls) == 0 {
+		return nil
+	}
+	limit := requestTimeout / time.Duration(len(urls)) // an instance that hangs leaves time for the next
+	client := webclient.New(http.DefaultTransport, limit, maxResponse)
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
+}
+
+// LogTo logs when requests begin to fail, and when they work again. Call it before the first one.
+func (a *Alertmanager) LogTo(log *slog.Logger) { a.log = log }
+
+// Close closes idle connections.
+func (a *Alertmanager) Close() {
+	if a != nil {
+		a.client.CloseIdleConnections()
+	}
+}
+
+// Alerts returns the current alerts of our rules, including silenced ones. They are at most a few
+// seconds old. Their maps are shared and must not be modified.
+func (a *Alertmanager) Alerts() ([]Active, error) {
+	return fetch(a, &a.alerts, "/api/v2/alerts?"+url.Values{"filter": {originFilter, shadowFilter}}.Encode(), a.activeOf)
+}
+
+// Silences returns all silences, including expired ones.
+func (a *Alertmanager) Silences() ([]Silence, error) {
+	return fetch(a, &a.silences, "/api/v2/silences", func(s Silence) Silence {
+		s.naming = a.naming
+		return s
+	})
+}
+
+// gettable is an alert in Alertmanager's API.
+type gettable struct {
+	rawAlert // whose status has another type here
+
+	UpdatedAt time.Time `json:"updatedAt"`
+	Status    struct {
+		State       string   `json:"state"`
+		SilencedBy  []string `json:"silencedBy"`
+		InhibitedBy []string `json:"inhibitedBy"`
+	} `json:"status"`
+}
+
+func (a *Alertmanager) activeOf(g gettable) Active {
+	g.rawAlert.Status = "firing"
+	return Active{
+		Alert: g.alert(a.naming, "", g.UpdatedAt),
+		State: g.Status.State, SilencedBy: g.Status.SilencedBy, InhibitedBy: g.Status.InhibitedBy,
+	}
+}
+
+// fetch returns the cached response if it is recent enough. Otherwise it tries one instance after the
+// other, as all instances of a cluster have the same data.
+func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path string, of func(From) To) ([]To, error) {
+	last.mu.Lock()
+	defer last.mu.Unlock()
+	if time.Since(last.at) < cacheTTL {
+		return last.value, last.err
+	}
+
+	var errs []error
+	for _, base := range a.urls {
+		var list []From
+		if err := a.get(strings.TrimRight(base, "/")+path, &list); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		if list == nil {
+			errs = append(errs, fmt.Errorf("get %s: the response is null, not a list", base))
+			continue
+		}
+
+		if last.err != nil {
+			a.log.Info("alertmanager answers again", "path", path)
+		}
+		last.value, last.err, last.at = make([]To, len(list)), nil, time.Now()
+		for i := range list {
+			last.value[i] = of(list[i])
+		}
+		return last.value, nil
+	}
+
+	if last.err == nil {
+		a.log.Warn("request to alertmanager failed", "err", errors.Join(errs...))
+	}
+	last.value, last.err, last.at = nil, errors.Join(errs...), time.Now()
+	return nil, last.err
+}
+
+// get requests a response for all waiting callers, so it does not depend on the context of one.
+func (a *Alertmanager) get(address string, into any) error {
+	resp, err := a.client.Get(address)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("get %s: %s", address, resp.Status)
+	}
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+		return fmt.Errorf("get %s: %w", address, err)
+	}
+	return nil
+}

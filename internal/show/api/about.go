@@ -1,0 +1,99 @@
+package api
+
+import (
+	_ "embed"
+	"net/http"
+	"runtime"
+	"time"
+
+	"github.com/prometheus/common/version"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+//go:embed openapi.yaml
+var openAPI []byte
+
+// serveOpenAPI serves the OpenAPI description, from which clients can be generated.
+func (a *api) serveOpenAPI(*apiRequest) (any, error) {
+	return content{contentType: "application/yaml", body: openAPI}, nil
+}
+
+// health is the health of this process, not of the clusters: restarting etcd-monitor
+// does not help if etcd is down.
+func (a *api) health(w http.ResponseWriter, r *http.Request) error {
+	status := "healthy"
+	if !a.Fleet.Ready() {
+		status = "degraded" // not every cluster has been observed yet
+	}
+	e, err := encode(struct {
+		Status    string    `json:"status"`
+		Service   string    `json:"service"`
+		Version   string    `json:"version"`
+		Uptime    float64   `json:"uptime_seconds"`
+		Timestamp time.Time `json:"timestamp"`
+	}{status, "etcd-monitor-api", version.Version, time.Since(a.startTime).Truncate(time.Second).Seconds(), timeOf(time.Now())})
+	if err != nil {
+		return err
+	}
+	e.write(w, r)
+	return nil
+}
+
+func (a *api) version(*apiRequest) (any, error) {
+	hash := ""
+	if f := a.Configuration(); f != nil {
+		hash = f.Hash()
+	}
+	return struct {
+		Version   string `json:"version"`
+		Revision  string `json:"revision"`
+		BuildDate string `json:"build_date"`
+		GoVersion string `json:"go_version"`
+		Platform  string `json:"platform"`
+		Hash      string `json:"configuration_hash,omitempty"`
+	}{version.Version, version.GetRevision(), version.BuildDate, version.GoVersion, runtime.GOOS + "/" + runtime.GOARCH, hash}, nil
+}
+
+// setting is a value of the configuration and its origin.
+type setting struct {
+	Key    string `json:"key"`
+	Value  string `json:"value"`
+	Origin string `json:"origin"`
+}
+
+// configuration returns the active configuration, with secrets masked.
+func (a *api) configuration(*apiRequest) (any, error) {
+	list := []setting{}
+	if f := a.Configuration(); f != nil {
+		for _, v := range f.Values() {
+			list = append(list, setting{v.Key, v.Text, v.Origin.String()})
+		}
+	}
+	return struct {
+		Settings []setting `json:"settings"`
+	}{list}, nil
+}
+
+// threshold is a limit that the bundled rules compare with.
+type threshold struct {
+	Name   string  `json:"name"` // as in etcd_monitor_threshold
+	Value  float64 `json:"value"`
+	Origin string  `json:"origin"`
+}
+
+func (a *api) thresholds(_ *apiRequest, view *fleet.View) (any, error) {
+	var origins map[string]config.Origin
+	if f := a.Configuration(); f != nil {
+		origins = f.ThresholdOrigins(view.Verdict.Cluster)
+	}
+	list := []threshold{}
+	for _, t := range view.Thresholds {
+		list = append(list, threshold{t.Name, t.Value, origins[t.Name].String()})
+	}
+	return struct {
+		Cluster    string      `json:"cluster"`
+		Thresholds []threshold `json:"thresholds"`
+	}{view.Verdict.Cluster, list}, nil
+}

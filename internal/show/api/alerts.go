@@ -1,0 +1,208 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+)
+
+// alertJSON is an alert, or a change of one.
+type alertJSON struct {
+	Level       string            `json:"level"`
+	Type        string            `json:"type"`
+	Name        string            `json:"name"`
+	Cluster     string            `json:"cluster"`
+	Member      string            `json:"member"`
+	Message     string            `json:"message"`
+	Details     string            `json:"details"`
+	StartsAt    time.Time         `json:"starts_at"`
+	EndsAt      *time.Time        `json:"ends_at"`
+	Resolved    bool              `json:"resolved"`
+	LastSeen    time.Time         `json:"last_seen"`
+	State       string            `json:"state"`
+	SilencedBy  []string          `json:"silenced_by"`
+	InhibitedBy []string          `json:"inhibited_by"`
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	Fingerprint string            `json:"fingerprint"`
+	RunbookURL  string            `json:"runbook_url"`
+	Source      string            `json:"source"`
+	// NotConfirmedSince is set if the alert may have ended; see alert.Receiver.Firing.
+	NotConfirmedSince *time.Time `json:"not_confirmed_since"`
+}
+
+// source is one source of alerts, and whether it could be used.
+type source struct {
+	Name  string `json:"name"` // alertmanager, webhook
+	OK    bool   `json:"ok"`
+	Error string `json:"error"`
+}
+
+func alertOf(a *alert.Alert, from string) alertJSON {
+	line := alertJSON{
+		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Cluster, Member: a.Labels["member"],
+		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: timeOf(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
+		LastSeen: timeOf(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
+		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from,
+	}
+	if line.Resolved {
+		line.State = "resolved"
+	}
+	return line
+}
+
+// firing returns the firing alerts: from Alertmanager if it responds, otherwise those
+// that it has sent to the webhook. available is false if neither source is available.
+func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, available bool) {
+	if a.Alertmanager != nil {
+		active, err := a.Alertmanager.Alerts()
+		if err == nil {
+			for i := range active {
+				line := alertOf(&active[i].Alert, "alertmanager")
+				line.State, line.SilencedBy, line.InhibitedBy = active[i].State, orEmpty(active[i].SilencedBy), orEmpty(active[i].InhibitedBy)
+				list = append(list, line)
+			}
+			return list, []source{{Name: "alertmanager", OK: true}}, true
+		}
+		a.Logger.DebugContext(ctx, "alertmanager", "err", err)
+		sources = append(sources, source{Name: "alertmanager", Error: "no usable response; the reason is in the log of etcd-monitor"})
+	}
+
+	hook := source{Name: "webhook", OK: a.Alerts.Heard()}
+	if !hook.OK {
+		hook.Error = "Alertmanager has sent nothing since etcd-monitor started"
+	}
+	for _, f := range a.Alerts.Firing() {
+		line := alertOf(&f, "webhook")
+		line.NotConfirmedSince = &line.LastSeen
+		list = append(list, line)
+	}
+	return list, append(sources, hook), hook.OK
+}
+
+// alertFilter parses the parameters that select alerts.
+func (q *apiRequest) alertFilter() (clusters []string, wants func(*alertJSON) bool) {
+	severities, types, names, clusters := q.listParam("severity"), q.listParam("type"), q.listParam("name"), q.clusters()
+	return clusters, func(l *alertJSON) bool {
+		return selects(severities, l.Level) && selects(types, l.Type) && selects(names, l.Name) && selects(clusters, l.Cluster)
+	}
+}
+
+// activeAlerts lists the firing alerts, of all clusters unless some are named.
+func (a *api) activeAlerts(q *apiRequest) (any, error) {
+	_, wants := q.alertFilter()
+	state := q.enumParam("state", "all", "active", "suppressed")
+	list, sources, _ := a.firing(q.Context())
+	list = slices.DeleteFunc(list, func(l alertJSON) bool { return !wants(&l) || state != "all" && l.State != state })
+	slices.SortStableFunc(list, func(x, y alertJSON) int {
+		return cmp.Or(cmp.Compare(severityRank(x.Level), severityRank(y.Level)), y.StartsAt.Compare(x.StartsAt), strings.Compare(x.Fingerprint, y.Fingerprint))
+	})
+	return struct {
+		Alerts  []alertJSON `json:"active_alerts"`
+		Count   int         `json:"count"`
+		Sources []source    `json:"sources"`
+	}{orEmpty(list), len(list), sources}, nil
+}
+
+// severityRank sorts severities, worst first.
+func severityRank(severity string) int {
+	if i := slices.Index([]string{"critical", "warning", "info"}, severity); i >= 0 {
+		return i
+	}
+	return 3
+}
+
+// alertHistory lists the last changes of alerts that Alertmanager has sent here,
+// newest first.
+func (a *api) alertHistory(q *apiRequest) (any, error) {
+	clusters, wants := q.alertFilter()
+	since, until := q.timeParam("since"), q.timeParam("until")
+	limit := q.intParam("limit", 100, 1000)
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+
+	list := []alertJSON{}
+	collect := func(c alert.Alert) (done bool) {
+		at := c.StartsAt
+		if !c.Firing {
+			at = c.EndsAt
+		}
+		line := alertOf(&c, "webhook")
+		if len(list) < limit && wants(&line) && !at.Before(since) && (until.IsZero() || at.Before(until)) {
+			list = append(list, line)
+		}
+		return len(list) == limit
+	}
+
+	first := time.Now() // the oldest change in memory
+	for _, c := range a.Alerts.Changes() {
+		first = c.ReceivedAt
+		collect(c)
+	}
+	if len(list) < limit {
+		old := store.RecordFilter{Kind: store.AlertKind, Since: since, Before: first, Clusters: clusters}
+		if err := scanArchive(q, old, !since.IsZero() || !until.IsZero(), len(list), collect); err != nil {
+			return nil, err
+		}
+	}
+
+	return struct {
+		History []alertJSON `json:"history"`
+		Count   int         `json:"count"`
+		Source  string      `json:"source"`
+	}{list, len(list), "webhook"}, nil
+}
+
+// silence is one of Alertmanager's.
+type silence struct {
+	ID        string    `json:"id"`
+	State     string    `json:"state"`
+	Matchers  []string  `json:"matchers"`
+	Comment   string    `json:"comment"`
+	CreatedBy string    `json:"created_by"`
+	StartsAt  time.Time `json:"starts_at"`
+	EndsAt    time.Time `json:"ends_at"`
+}
+
+func (a *api) silences(q *apiRequest) (any, error) {
+	states := q.listParam("state", "active", "pending", "expired")
+	if len(states) == 0 {
+		states = []string{"active", "pending"}
+	}
+	if a.Alertmanager == nil {
+		return nil, refuse(http.StatusNotFound, "not_configured", "no Alertmanager is configured (alertmanager.urls)")
+	}
+
+	all, err := a.Alertmanager.Silences()
+	if err != nil {
+		return nil, refuse(http.StatusBadGateway, "", "Alertmanager does not respond").because(err)
+	}
+
+	list := []silence{}
+	for _, s := range all {
+		if !slices.Contains(states, s.Status.State) {
+			continue
+		}
+		line := silence{
+			ID: s.ID, State: s.Status.State, Matchers: []string{}, Comment: s.Comment, CreatedBy: s.CreatedBy,
+			StartsAt: timeOf(s.StartsAt), EndsAt: timeOf(s.EndsAt),
+		}
+		for _, m := range s.Matchers {
+			line.Matchers = append(line.Matchers, m.Name+m.Operator()+strconv.Quote(m.Value))
+		}
+		list = append(list, line)
+	}
+
+	return struct {
+		Silences []silence `json:"silences"`
+		Count    int       `json:"count"`
+	}{list, len(list)}, nil
+}

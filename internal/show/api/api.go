@@ -1,0 +1,328 @@
+// Package api serves everything over HTTP: metrics of the clusters and their
+// members, the same data as JSON, a stream of events, service discovery for
+// Prometheus, the status page, and dashboards for Grafana. It receives alerts from
+// Alertmanager, and requests for operations. openapi.yaml describes it.
+//
+// It shows the content of a fleet.View, and judges nothing itself.
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
+)
+
+// Fleet provides the state of the live clusters. *fleet.Fleet implements it.
+type Fleet interface {
+	page.Fleet
+	Ready() bool
+	Configs() []config.Cluster
+	Views(ctx context.Context) []fleet.View
+	Recent(ctx context.Context, maxAge time.Duration) []fleet.View
+	RecentView(ctx context.Context, name string, maxAge time.Duration) (fleet.View, error)
+	Changes(name string) ([]cluster.Change, error)
+	Labels(name string) (map[cluster.ID]string, error)
+	MemberMetrics(ctx context.Context, name string, member cluster.ID) (io.ReadCloser, error)
+}
+
+// Alerts receives alerts from Alertmanager, and lists them. *alert.Receiver
+// implements it.
+type Alerts interface {
+	http.Handler
+	page.Alerts
+	Changes() []alert.Alert
+}
+
+// Options are the data sources, settings and permissions.
+type Options struct {
+	Fleet        Fleet
+	Exporter     *collector.Exporter
+	Logger       *slog.Logger
+	Events       page.Events
+	Alerts       Alerts
+	Alertmanager page.Alertmanager // nil for none
+	Benchmarks   Benchmarks
+	Operations   Operations
+	Remedies     Remedies
+	Archive      store.Archive // history that is no longer in memory; nil for none
+
+	Access  func() config.Access // the current permissions
+	Login   *httpserver.Login    // of users of the page; nil for none
+	Auditor *Auditor
+
+	Settings       config.API
+	Site           promql.Site                 // labels the targets and dashboards
+	DefaultCluster func() string               // for requests that name no cluster
+	Ctl            func(cluster string) string // the start of a command line of ctl for a cluster; nil for one without flags
+	Configuration  func() *config.File         // the active one; nil for none
+	Reload         func() error                // reloads the configuration
+	ScrapeCap      func() time.Duration        // maximum duration of a scrape, whatever its header says
+
+	NoExport    bool     // serve no metrics
+	Dashboards  bool     // serve the Grafana dashboards
+	Prefix      string   // of all routes, as in /etcd; "" for none
+	ExternalURL *url.URL // at which clients reach etcd-monitor; nil to use that of the request
+}
+
+type api struct {
+	Options
+	startTime time.Time
+	proxied   chan struct{} // a slot for each member whose metrics are being read
+	probes    sync.Map      // http.Handler by cluster name
+	limits    *limits
+	cache     responseCache
+	streams   *concurrencyLimiter // of events
+	updates   *concurrencyLimiter // streams of pages, which must not use up the slots for events
+	scopes    *scopes
+}
+
+// New returns the handler for all routes.
+func New(o Options) http.Handler { return newAPI(o).handler() }
+
+func newAPI(o Options) *api {
+	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
+	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultConcurrent)
+	if o.Ctl == nil {
+		o.Ctl = func(string) string { return "etcd-monitor ctl" }
+	}
+
+	return &api{
+		Options: o, startTime: time.Now(), proxied: make(chan struct{}, maxProxied), limits: newLimits(o.Settings),
+		streams: newConcurrencyLimiter(o.Settings.MaxConcurrent), updates: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopes{},
+	}
+}
+
+// OpenPaths returns the paths that need no authentication, even if the server requires a
+// password for all others: they only show the state of etcd-monitor itself. Without the prefix,
+// they only name the right path, which a probe that has no password must see too.
+func OpenPaths(prefix string) []string {
+	var paths []string
+	for _, path := range []string{"/health", "/-/healthy", "/-/ready"} {
+		paths = append(paths, prefix+path, path)
+	}
+	return slices.Compact(paths)
+}
+
+// VitalPaths returns the paths that scrapes and health checks need.
+func VitalPaths(prefix string) []string {
+	return append(OpenPaths(prefix), prefix+"/metrics", prefix+"/probe", prefix+"/sd", prefix+"/proxy")
+}
+
+// AnyHost returns a function that reports whether a request may have an unknown host name,
+// although the listener is on loopback. These are the first routes that etcd-monitor had,
+// with what the status page loads: programs read them through proxies that pass on the name
+// of their own host. All others are protected against DNS rebinding.
+func AnyHost(prefix string) func(*http.Request) bool {
+	paths := []string{"/", "/metrics", "/probe", "/sd", "/proxy", "/-/healthy", "/-/ready", "/live"}
+	return func(r *http.Request) bool {
+		path := strings.TrimPrefix(r.URL.Path, prefix)
+		return isReadOnly(r.Method) && (slices.Contains(paths, path) || strings.HasPrefix(path, "/dashboards/") || strings.HasPrefix(path, "/static/"))
+	}
+}
+
+const (
+	defaultTimeout    = 30 * time.Second
+	defaultConcurrent = 256
+	root              = "/api/v1"
+)
+
+// route is one route and the permission that it requires.
+type route struct {
+	pattern    string // method and path, as in http.ServeMux
+	handler    http.Handler
+	permission permission // that the caller must have
+	// perCluster means that the route is about one cluster, and also served below /api/v1/clusters/{cluster}.
+	perCluster bool
+	// page means that the route is for browsers, and not in openapi.yaml.
+	page bool
+}
+
+func (a *api) routes() []route {
+	// Both apply the limits of the API.
+	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.limited(a.cachedHandler(f)) }
+	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler { return a.limited(a.jsonErrors(f)) }
+	table := []route{
+		{pattern: "GET /health", permission: permNone, handler: a.jsonErrors(a.health)},
+		{pattern: "GET /api/v1/cluster/status", permission: permRead, handler: read(a.status), perCluster: true},
+		{pattern: "GET /api/v1/cluster/members", permission: permRead, handler: read(withView(a.members)), perCluster: true},
+		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.oneMember)), perCluster: true},
+		{pattern: "GET /api/v1/cluster/leader", permission: permRead, handler: read(a.leader), perCluster: true},
+		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.current)), perCluster: true},
+		{pattern: "GET /api/v1/metrics/latency", permission: permRead, handler: read(withView(a.latencies)), perCluster: true},
+		{pattern: "GET /api/v1/metrics/history", permission: permRead, handler: read(a.history), perCluster: true},
+		{pattern: "GET /api/v1/thresholds", permission: permRead, handler: read(withView(a.thresholds)), perCluster: true},
+		{pattern: "GET /api/v1/backups", permission: permRead, handler: read(a.backups), perCluster: true},
+		{pattern: "GET /api/v1/alerts", permission: permRead, handler: read(a.activeAlerts), perCluster: true},
+		{pattern: "GET /api/v1/alerts/history", permission: permRead, handler: read(a.alertHistory), perCluster: true},
+		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
+		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // it has its own limits
+		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
+		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.oneCluster))},
+		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},
+		{pattern: "GET /api/v1/performance/benchmark", permission: permRead, handler: read(a.benchmarks)},
+		{pattern: "POST /api/v1/performance/benchmark", permission: permChange, handler: mutate(a.startBenchmark)},
+		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.oneBenchmark)},
+		{pattern: "DELETE /api/v1/performance/benchmark/{id}", permission: permChange, handler: mutate(a.cancelBenchmark)},
+		{pattern: "GET /api/v1/operations", permission: permRead, handler: read(a.operations)},
+		{pattern: "POST /api/v1/operations", permission: permChange, handler: mutate(a.planOperation)},
+		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.oneOperation)},
+		{pattern: "POST /api/v1/operations/{id}/start", permission: permChange, handler: mutate(a.startOperation)},
+		{pattern: "DELETE /api/v1/operations/{id}", permission: permChange, handler: mutate(a.cancelOperation)},
+		{pattern: "GET /api/v1/remedies", permission: permRead, handler: read(withView(a.remedies)), perCluster: true},
+		{pattern: "POST /api/v1/remedies/{policy}", permission: permChange, handler: mutate(a.approveRemedy), perCluster: true},
+		{pattern: "GET /api/v1/version", permission: permRead, handler: read(a.version)},
+		{pattern: "GET /api/v1/audit", permission: permAudit, handler: read(a.auditLog)},
+		{pattern: "GET /api/v1/config", handler: read(a.configuration)},
+		{pattern: "GET /api/v1/openapi.yaml", permission: permRead, handler: read(a.serveOpenAPI)},
+		{pattern: "POST " + WebhookPath, permission: permSendAlerts, handler: a.Alerts},
+
+		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(healthy)},
+		{pattern: "GET /-/ready", permission: permNone, handler: http.HandlerFunc(a.ready)},
+		{pattern: "POST /-/reload", permission: permReload, handler: httpserver.Handler(a.Logger, a.reload)},
+	}
+	for _, r := range table {
+		if r.perCluster {
+			r.pattern = strings.Replace(r.pattern, root, root+"/clusters/{cluster}", 1)
+			table = append(table, r)
+		}
+	}
+	return slices.Concat(table, a.pages(), a.exports(), a.profiles())
+}
+
+// exports returns the routes for Prometheus. If they are disabled, they say so, which
+// explains a failing scrape.
+func (a *api) exports() []route {
+	if a.NoExport {
+		var table []route
+		for _, path := range []string{"/metrics", "/probe", "/sd", "/proxy"} {
+			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(notExported)})
+		}
+		return table
+	}
+	scrapes := &parameters{log: a.Logger}
+	return []route{
+		{pattern: "GET /metrics", handler: scrapes.supporting(a.Exporter.Handler(collector.HandlerOptions{
+			Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger,
+		}), "name[]")},
+		{pattern: "GET /probe", handler: scrapes.supporting(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
+		{pattern: "GET /sd", handler: http.HandlerFunc(a.discovery)},
+		{pattern: "GET /proxy", handler: http.HandlerFunc(a.proxy)},
+	}
+}
+
+func notExported(w http.ResponseWriter, _ *http.Request) {
+	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
+}
+
+// newMux serves the routes, each to callers with its permission. Unknown paths and
+// methods below /api/ get errors in the format of the API.
+func (a *api) newMux() http.Handler {
+	mux := http.NewServeMux()
+	methods := map[string][]string{}
+	for _, r := range a.routes() {
+		h := a.withAuthorization(&r)
+		method, path, _ := strings.Cut(r.pattern, " ")
+		if !isReadOnly(method) && path != httpserver.LogoutPath {
+			h = a.audited(r.pattern, h)
+		}
+		mux.Handle(r.pattern, h)
+		methods[path] = append(methods[path], method)
+	}
+
+	for path, allowed := range methods {
+		if !isAPIPath(path) {
+			continue
+		}
+		if slices.Contains(allowed, http.MethodGet) {
+			allowed = append(allowed, http.MethodHead)
+		}
+		slices.Sort(allowed)
+		mux.Handle(path, a.jsonErrors(notAllowed(append(allowed, http.MethodOptions))))
+	}
+
+	mux.Handle("/api/", a.jsonErrors(notFound))
+	return mux
+}
+
+// handler serves all routes. Callers see only the clusters that they may read.
+func (a *api) handler() http.Handler {
+	// Pages of other sites must not make a user's browser send changes.
+	csrf := http.NewCrossOriginProtection()
+	for _, origin := range a.Settings.CORS.Origins {
+		if origin != "*" {
+			if err := csrf.AddTrustedOrigin(origin); err != nil {
+				a.Logger.Warn("invalid origin", "key", "api.cors.allowed_origins", "err", err)
+			}
+		}
+	}
+
+	deny := func(_ http.ResponseWriter, r *http.Request) error {
+		refused := refuse(http.StatusForbidden, "cross_origin", "cross-origin requests are not allowed from this page (api.cors.allowed_origins)")
+		a.Auditor.Refused(r, &refused.answer)
+		return refused
+	}
+	csrf.SetDenyHandler(a.errorsFor(deny))
+
+	everything := csrf.Handler(a.forCaller(a.newMux()))
+	shared := withRequestID(withCORS(a.Settings.CORS, everything))
+	return a.belowPrefix(splitByAPI(shared, everything))
+}
+
+// errorsFor serves f, with errors in JSON below the API and as text elsewhere.
+func (a *api) errorsFor(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+	return splitByAPI(a.jsonErrors(f), httpserver.Handler(a.Logger, f))
+}
+
+// splitByAPI serves the paths of the API with one handler, and all others with another.
+func splitByAPI(apiHandler, others http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isAPIPath(r.URL.Path) {
+			apiHandler.ServeHTTP(w, r)
+			return
+		}
+		others.ServeHTTP(w, r)
+	})
+}
+
+// isAPIPath reports whether a path belongs to the API, where every error is JSON.
+func isAPIPath(path string) bool { return strings.HasPrefix(path, "/api/") || path == "/health" }
+
+func healthy(w http.ResponseWriter, _ *http.Request) {
+	_, _ = fmt.Fprintln(w, "etcd-monitor is healthy.")
+}
+
+func (a *api) ready(w http.ResponseWriter, _ *http.Request) {
+	if !a.Fleet.Ready() {
+		http.Error(w, "etcd-monitor is starting: not every cluster has been observed yet.", http.StatusServiceUnavailable)
+		return
+	}
+	_, _ = fmt.Fprintln(w, "etcd-monitor is ready.")
+}
+
+// reload reloads the configuration. If that fails, it responds with 500 and the reason.
+func (a *api) reload(w http.ResponseWriter, _ *http.Request) error {
+	if err := a.Reload(); err != nil { // already logged
+		return &httpserver.Error{Status: http.StatusInternalServerError, Message: err.Error()}
+	}
+	a.cache.reset()
+	_, _ = fmt.Fprintln(w, "loaded")
+	return nil
+}

@@ -1,0 +1,232 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// WebhookPath is where Alertmanager sends alerts, below the prefix.
+const WebhookPath = "/api/v1/alerts/webhook"
+
+// permission is the permission that a route requires before its handler runs. The default
+// is permission to read everything.
+type permission int
+
+const (
+	permReadAll    permission = iota // read every cluster, for data that cannot be filtered
+	permRead                         // read some cluster; the handler sees only those
+	permNone                         // for probes and the login
+	permChange                       // change some cluster; the handler checks which
+	permAudit                        // see what others have changed
+	permReload                       // without credentials, also allowed from this host
+	permSendAlerts                   // the same, and allowed with the token
+	permProfile                      // like permReload, but once there are bindings, only for admins
+)
+
+// rights are the permissions of the caller of a request.
+type rights struct {
+	caller      httpserver.Caller
+	bindings    []config.Binding // that apply to the caller
+	hasBindings bool             // there are bindings, if only for others
+	readsAll    bool             // the caller may read every cluster
+}
+
+type rightsKey struct{}
+
+// rightsOf returns the permissions of the caller of r; none if they were not determined.
+func rightsOf(r *http.Request) *rights {
+	if may, ok := r.Context().Value(rightsKey{}).(*rights); ok {
+		return may
+	}
+	return &rights{}
+}
+
+func newRights(access config.Access, c httpserver.Caller) *rights {
+	may := &rights{caller: c, hasBindings: len(access.Bindings) > 0}
+	may.readsAll = access.Reading == config.Everybody || access.Reading == config.Authenticated && c.Known
+	if !c.Known {
+		return may
+	}
+	prefix := string(c.Method) + ":"
+	for _, b := range access.Bindings {
+		if slices.Contains(b.Users, prefix+c.Name) || slices.ContainsFunc(c.Groups, func(g string) bool { return slices.Contains(b.Groups, prefix+g) }) {
+			may.bindings = append(may.bindings, b)
+			may.readsAll = may.readsAll || b.All()
+		}
+	}
+	return may
+}
+
+// hasRole reports whether the caller has the role on a cluster.
+func (may *rights) hasRole(name string, labels map[string]string, role config.Role) bool {
+	return slices.ContainsFunc(may.bindings, func(b config.Binding) bool { return b.Role.Includes(role) && b.Covers(name, labels) })
+}
+
+// hasRoleOnAny reports whether the caller has the role on at least one cluster.
+func (may *rights) hasRoleOnAny(role config.Role) bool {
+	return slices.ContainsFunc(may.bindings, func(b config.Binding) bool { return b.Role.Includes(role) })
+}
+
+// hasRoleOnAll reports whether the caller has the role on all clusters.
+func (may *rights) hasRoleOnAll(role config.Role) bool {
+	return slices.ContainsFunc(may.bindings, func(b config.Binding) bool { return b.Role.Includes(role) && b.All() })
+}
+
+// maxStreamDuration is the maximum duration of an authenticated caller's stream. Browsers then
+// reconnect and authenticate again, without missing events.
+const maxStreamDuration = 10 * time.Minute
+
+// stillAuthorized reports whether the caller still has these permissions: the configuration
+// may have changed, or the session expired.
+func (a *api) stillAuthorized(initial *rights) func() bool {
+	began := time.Now()
+	return func() bool {
+		now := newRights(a.Access(), initial.caller)
+		same := now.readsAll || now.readsAll == initial.readsAll && reflect.DeepEqual(now.bindings, initial.bindings)
+		return same && (!initial.caller.Known || time.Since(began) < maxStreamDuration)
+	}
+}
+
+// require returns the error for a missing permission, or nil if it is there. The error must not
+// reveal which clusters exist.
+func (may *rights) require(granted bool, what string) error {
+	if granted {
+		return nil
+	}
+	if !may.caller.Known {
+		return refuse(http.StatusUnauthorized, "", "authentication required: %s", what)
+	}
+	return refuse(http.StatusForbidden, "", "%s", what)
+}
+
+// authorize returns nil if the caller has the permission n.
+func (a *api) authorize(r *http.Request, n permission) error {
+	may := rightsOf(r)
+	switch n {
+	case permNone, permSendAlerts: // the receiver of alerts decides with MayNotify, and counts rejected requests
+		return nil
+	case permRead:
+		return may.require(may.readsAll || len(may.bindings) > 0, "read access must be granted in the configuration (api.auth)")
+	case permChange:
+		return a.mayChange(may)
+	case permAudit:
+		return may.require(may.hasRoleOnAny(config.Admin), "this requires the role admin (api.auth.bindings)")
+	case permProfile:
+		if may.hasBindings {
+			return may.require(may.hasRoleOnAll(config.Admin), "profiling requires the role admin on all clusters (api.auth.bindings)")
+		}
+		return httpserver.Authorize(r.Context())
+	case permReload:
+		return may.requireRoleOrTrusted(r.Context(), config.Admin)
+	}
+	return may.require(may.readsAll, "this shows all clusters, and requires read access to all of them (api.auth)") // permReadAll
+}
+
+// requireRoleOrTrusted allows callers with the role, and callers that httpserver.Authorize allows.
+// If there are bindings, authentication alone is not sufficient, not even on this host.
+func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) error {
+	if may.hasRoleOnAll(role) {
+		return nil
+	}
+	if err := httpserver.Authorize(ctx); err != nil {
+		return err
+	}
+	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.ForPath {
+		return refuse(http.StatusForbidden, "", "this requires the role %s on all clusters (api.auth.bindings)", role)
+	}
+	return nil
+}
+
+// mayChange returns nil if the caller may change some cluster. Requests from this host
+// get no special permission.
+func (a *api) mayChange(may *rights) error {
+	if !a.Settings.Admin {
+		return refuse(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
+	}
+	return may.require(may.hasRoleOnAny(config.Operator), "changing a cluster requires the role operator (api.auth.bindings)")
+}
+
+// authorizeChange is mayChangeCluster for the caller of r. It also adds the cluster to the
+// audit record.
+func (a *api) authorizeChange(r *http.Request, name string) error {
+	if slices.Contains(a.Fleet.Names(), name) {
+		auditRecordOf(r).Cluster = name
+	}
+	return a.mayChangeCluster(rightsOf(r), name)
+}
+
+// mayChangeCluster returns nil if the caller, who may read the cluster, may change it.
+func (a *api) mayChangeCluster(may *rights, name string) error {
+	if err := a.mayChange(may); err != nil {
+		return err
+	}
+	c, ok := a.configOf(name)
+	if !ok {
+		return nil // the handler reports that the cluster does not exist
+	}
+	if err := may.require(may.hasRole(name, c.Labels, config.Operator), "changing this cluster requires the role operator (api.auth.bindings)"); err != nil {
+		return err
+	}
+	if _, ok := c.ForOperations(); !ok {
+		return refuse(http.StatusForbidden, "no_operations", "the configuration has no login for operations on this cluster (operations)")
+	}
+	return nil
+}
+
+// withAuthorization serves a route only to callers with its permission.
+func (a *api) withAuthorization(rt *route) http.Handler {
+	return a.errorsFor(func(w http.ResponseWriter, r *http.Request) error {
+		err := a.authorize(r, rt.permission)
+		if err == nil {
+			// Handlers that use URL.Query would ignore the malformed part, such as the
+			// name of a cluster, and use the default.
+			if _, malformed := url.ParseQuery(r.URL.RawQuery); malformed != nil && rt.permission != permNone {
+				return refuse(http.StatusBadRequest, "invalid_parameter", "the query of the URL is malformed: escape %% and ; in values")
+			}
+			rt.handler.ServeHTTP(w, r)
+			return nil
+		}
+
+		if rt.page && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {
+			switch caller := rightsOf(r).caller; {
+			case caller.Method == httpserver.ByOIDC:
+				return a.Login.Refuse(w, caller.Name)
+			case !caller.Known:
+				// The query selects the time range of the page, and names keep their escapes.
+				http.Redirect(w, r, a.Prefix+httpserver.LoginPath+"?to="+url.QueryEscape(a.Prefix+r.URL.RequestURI()), http.StatusFound)
+				return nil
+			}
+		}
+
+		if refused, ok := errors.AsType[*httpserver.Error](err); ok {
+			auditRecordOf(r).Reason = refused.Message
+		}
+		return err
+	})
+}
+
+// MayNotify says whether a request may send alerts: with the role, with the token, or
+// authenticated if there are no bindings; if neither is configured, from this host. The
+// code is 0 if it may.
+func MayNotify(r *http.Request) (code int, why string) {
+	err := rightsOf(r).requireRoleOrTrusted(r.Context(), config.Operator)
+	if err == nil {
+		return 0, ""
+	}
+	refused, ok := errors.AsType[*httpserver.Error](err)
+	if ok && (refused.Status != http.StatusForbidden || httpserver.Authorize(r.Context()) == nil) {
+		auditRecordOf(r).Reason = refused.Message
+		return refused.Status, refused.Message
+	}
+	return http.StatusForbidden, "without a token (alertmanager.webhook_token_file) or authentication (--web.config.file), " +
+		"this is allowed only from this host, as localhost and not through a proxy"
+}

@@ -1,0 +1,81 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+type backupJSON struct {
+	Time     time.Time  `json:"time"`
+	File     string     `json:"file"`
+	Exists   bool       `json:"exists"`
+	By       string     `json:"by"`
+	Size     int64      `json:"size_bytes"`
+	SHA256   string     `json:"sha256"`
+	Revision int64      `json:"revision"`
+	Keys     int        `json:"keys"`
+	Proven   *time.Time `json:"proven_at"`
+}
+
+// backups lists the backups of a cluster, newest first: those on disk, and with a
+// database also those that were deleted.
+func (a *api) backups(q *apiRequest) (any, error) {
+	limit := q.intParam("limit", 100, 1000)
+	view, err := q.view()
+	if err != nil {
+		return nil, err
+	}
+
+	// Without the location, even a stored backup cannot be said to exist or to be gone.
+	switch {
+	case view.BackupsPending:
+		return nil, refuse(http.StatusServiceUnavailable, "not_ready", "the backups have not been checked yet").after(time.Second)
+	case view.Backups != nil && !view.Backups.OK:
+		return nil, refuse(http.StatusServiceUnavailable, "backups_unreadable", "the backups cannot be read: %s", view.Backups.Failure).after(time.Minute)
+	}
+
+	answer := struct {
+		Cluster  string            `json:"cluster"`
+		Backups  []backupJSON      `json:"backups"`
+		Count    int               `json:"count"`
+		Location diagnose.Location `json:"location"`
+	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.LocationOf(&view)}
+
+	present := map[string]bool{}
+	collect := func(b store.Backup, exists bool) {
+		line := backupJSON{Time: b.Time, File: b.File, Exists: exists, By: b.By, Size: b.Size, SHA256: b.SHA256, Revision: b.Revision, Keys: b.Keys}
+		if !b.Proven.IsZero() {
+			line.Proven = &b.Proven
+		}
+		answer.Backups = append(answer.Backups, line)
+	}
+
+	if view.Backups != nil {
+		for _, b := range view.Backups.List {
+			present[b.ID()] = true
+			collect(b, true)
+		}
+	}
+
+	deleted := 0
+	stored := store.RecordFilter{Kind: store.BackupKind, Clusters: []string{answer.Cluster}}
+	err = scanArchive(q, stored, false, len(answer.Backups), func(b store.Backup) (done bool) {
+		if !present[b.ID()] {
+			deleted++
+			collect(b, false)
+		}
+		return deleted == limit
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	slices.SortStableFunc(answer.Backups, func(a, b backupJSON) int { return b.Time.Compare(a.Time) })
+	answer.Backups = answer.Backups[:min(len(answer.Backups), limit)]
+	answer.Count = len(answer.Backups)
+	return answer, nil
+}

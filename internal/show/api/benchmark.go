@@ -1,0 +1,207 @@
+package api
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// Benchmarks runs benchmarks, one at a time for each cluster, and keeps the last results.
+type Benchmarks interface {
+	// Defaults are the default settings of a run, without a cluster.
+	Defaults() benchmark.Config
+	// Start begins a run on a cluster; by names the user. Errors are
+	// jobs.ErrRunning, fleet.ErrUnknownCluster and those of benchmark.Config.Validate.
+	Start(cluster, by string, c benchmark.Config) (jobs.Run, error)
+	// Runs lists current and recent runs, newest first.
+	Runs() []jobs.Run
+	// Cancel ends a run as soon as it has removed its keys. It returns false if no run
+	// with this ID is in progress.
+	Cancel(id string) bool
+	// Ended is closed when the run has ended; nil if there is no such run.
+	Ended(id string) <-chan struct{}
+}
+
+const (
+	// Limits for benchmarks over the API, besides the number of operations.
+	maxBenchmarkClients = 1000 // concurrent requests
+	maxBenchmarkValue   = 64 << 10
+)
+
+// benchmarkRequest has the settings of a run. The configuration has the defaults.
+type benchmarkRequest struct {
+	Cluster      string   `json:"cluster"`
+	Type         *string  `json:"type"`
+	Operations   *int64   `json:"operations"`
+	Connections  *int     `json:"connections"`
+	Clients      *int     `json:"clients"`
+	KeySize      *int     `json:"key_size"`
+	ValueSize    *int     `json:"value_size"`
+	RateLimit    *float64 `json:"rate_limit"`
+	ReadRatio    *float64 `json:"read_ratio"`
+	TargetLeader *bool    `json:"target_leader"`
+	Wait         bool     `json:"wait"`
+}
+
+func setIfGiven[T any](to *T, v *T) {
+	if v != nil {
+		*to = *v
+	}
+}
+
+// config returns the settings of the requested run, or an error if they exceed the limits.
+func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.Config, error) {
+	setIfGiven(&c.Type, b.Type)
+	setIfGiven(&c.Connections, b.Connections)
+	setIfGiven(&c.Clients, b.Clients)
+	setIfGiven(&c.KeySize, b.KeySize)
+	setIfGiven(&c.ValueSize, b.ValueSize)
+	setIfGiven(&c.Rate, b.RateLimit)
+	setIfGiven(&c.ReadRatio, b.ReadRatio)
+
+	if b.TargetLeader != nil {
+		c.EndpointMode = benchmark.AllEndpoints
+		if *b.TargetLeader {
+			c.EndpointMode = benchmark.LeaderOnly
+		}
+	}
+
+	if c.Ops == 0 { // the configuration limits the duration instead
+		c.Ops, c.Duration = benchmark.Default().Ops, 0
+	}
+	c.Ops = min(c.Ops, maxOps)
+	setIfGiven(&c.Ops, b.Operations)
+	c.Fuse.Alarm, c.Fuse.LeaderChange = true, true // No operator attends the run.
+
+	switch {
+	case c.Ops <= 0:
+		return c, refuse(http.StatusBadRequest, "invalid_parameter", "operations is %d, but must be positive", c.Ops).with("param", "operations")
+	case c.Ops > maxOps:
+		return c, refuse(http.StatusBadRequest, "invalid_parameter",
+			"operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps).with("param", "operations")
+	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
+		return c, refuse(http.StatusBadRequest, "invalid_parameter",
+			"connections times clients must be at most %d concurrent requests", maxBenchmarkClients).with("param", "clients")
+	case c.ValueSize > maxBenchmarkValue:
+		return c, refuse(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).with("param", "value_size")
+	}
+	if err := c.Validate(); err != nil {
+		return c, refuse(http.StatusBadRequest, "invalid_parameter", "%s", fieldNames.Replace("\n" + err.Error())[1:])
+	}
+	return c, nil
+}
+
+// fieldNames replaces the names of settings in errors of benchmark.Config by those of the
+// request's fields.
+var fieldNames = strings.NewReplacer(
+	"\nrate: ", "\nrate_limit: ",
+	"\nkey size: ", "\nkey_size: ",
+	"\nvalue size: ", "\nvalue_size: ",
+	"\nread ratio: ", "\nread_ratio: ",
+)
+
+// startBenchmark begins a run. If the request says so, it waits for the end of the run,
+// but not longer than the timeout of the API.
+func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
+	q := a.newRequest(r)
+	var b benchmarkRequest
+	if err := q.parseBody(w, &b, &b.Cluster); err != nil {
+		return err
+	}
+	if err := a.authorizeChange(r, b.Cluster); err != nil {
+		return err
+	}
+
+	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmark)
+	if err != nil {
+		return err
+	}
+
+	run, err := a.Benchmarks.Start(b.Cluster, callerName(r), c)
+	switch {
+	case errors.Is(err, jobs.ErrRunning):
+		return refuse(http.StatusConflict, "benchmark_running", "%s", err)
+	case err != nil:
+		return q.mapError(err)
+	}
+
+	if b.Wait {
+		select {
+		case <-a.Benchmarks.Ended(run.ID):
+		case <-time.After(a.Settings.Timeout * 9 / 10):
+		case <-r.Context().Done():
+		}
+		run = a.runOf(run.ID, run)
+	}
+
+	code := http.StatusOK
+	if run.State == "running" {
+		code = http.StatusAccepted
+	}
+	return a.sendCreated(w, run, "/performance/benchmark/"+run.ID, code)
+}
+
+// runOf returns the current state of a run.
+func (a *api) runOf(id string, fallback jobs.Run) jobs.Run {
+	if run, ok := find(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.ID == id }); ok {
+		return run
+	}
+	return fallback
+}
+
+func (a *api) benchmarks(q *apiRequest) (any, error) {
+	list := a.Benchmarks.Runs()
+	if len(list) == 0 && a.Archive != nil { // otherwise earlier ones were loaded at the start
+		if _, err := a.Archive.Records(q.Context(), store.RecordFilter{Kind: store.BenchmarkKind, Limit: 1}); err != nil {
+			return nil, unavailable(err)
+		}
+	}
+	for i := range list {
+		list[i].Report = nil // it can have megabytes; request a single run to get it
+	}
+	return struct {
+		Runs  []jobs.Run `json:"runs"`
+		Count int        `json:"count"`
+	}{orEmpty(list), len(list)}, nil
+}
+
+var errNoRun = refuse(http.StatusNotFound, "", "there is no such run, or it was deleted")
+
+func (a *api) oneBenchmark(q *apiRequest) (any, error) {
+	id := q.PathValue("id")
+	run := a.runOf(id, jobs.Run{})
+
+	if run.ID == "" { // no longer in memory, or from an earlier process
+		err := scanArchive(q, store.RecordFilter{Kind: store.BenchmarkKind, ID: id}, true, 0, func(r jobs.Run) bool {
+			run = r
+			return true
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if run.ID == "" {
+		return nil, errNoRun
+	}
+	return run, nil
+}
+
+func (a *api) cancelBenchmark(w http.ResponseWriter, r *http.Request) error {
+	run := a.runOf(r.PathValue("id"), jobs.Run{})
+	if run.ID == "" {
+		return errNoRun
+	}
+	if err := a.authorizeChange(r, run.Cluster); err != nil {
+		return err
+	}
+	if !a.Benchmarks.Cancel(run.ID) {
+		return errNoRun
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}

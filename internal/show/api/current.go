@@ -1,0 +1,283 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// memberData is what the metrics of a member are computed from.
+type memberData struct {
+	*cluster.Member
+	view   *fleet.View
+	status cluster.Status // zero if it does not answer
+	digest cluster.Digest // zero if it is outdated
+	usage  fleet.Usage
+	disk   cluster.Disk
+	quota  cluster.Opt[float64] // bytes
+	rtt    cluster.Opt[float64] // milliseconds
+}
+
+// metricSpec is a value of each member and, combined, of the cluster.
+type metricSpec struct {
+	name       string
+	combine    func(a, b float64) float64 // combines the values of two members
+	whyUnknown string                     // the reason that is given if the value is unknown
+	value      func(s *memberData) cluster.Opt[float64]
+}
+
+func add(a, b float64) float64 { return a + b }
+
+const (
+	ownMetrics = "the member's own metrics are not collected, or do not include it"
+	tooEarly   = "the member's own metrics have not been collected twice yet, or do not include it"
+	tooFew     = "too few samples yet"
+	noDisk     = "the member's own metrics are not collected, or have too few samples yet"
+	noWrites   = "the write probe is disabled (--probe.write), or has too few samples yet"
+	noStatus   = "the member does not report it"
+	noQuota    = "the quota is unknown"
+	tooShort   = "less than a minute of history"
+)
+
+// currentMetrics lists what /api/v1/metrics/current returns. Sizes and latencies of a cluster are those of its worst
+// member.
+var currentMetrics = []metricSpec{
+	{name: "request_rate", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+		return s.usage.Requests
+	}},
+	{name: "error_rate", combine: math.Max, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+		requests, requestsKnown := s.usage.Requests.Get()
+		failures, failuresKnown := s.usage.Failures.Get()
+		if !requestsKnown || !failuresKnown || requests == 0 {
+			return cluster.Opt[float64]{V: 0, OK: requestsKnown && failuresKnown}
+		}
+		return cluster.Known(failures / requests)
+	}},
+	{name: "read_latency_p50", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.5)},
+	{name: "read_latency_p95", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.95)},
+	{name: "read_latency_p99", combine: math.Max, whyUnknown: tooFew, value: latency(observe.OpReadLinearizable, 0.99)},
+	{name: "write_latency_p50", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.5)},
+	{name: "write_latency_p95", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.95)},
+	{name: "write_latency_p99", combine: math.Max, whyUnknown: noWrites, value: latency(observe.OpWrite, 0.99)},
+	{name: "db_size", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+		return asFloat(s.status.DBSize)
+	}},
+	{name: "db_size_in_use", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+		return asFloat(s.status.DBInUse)
+	}},
+	{name: "db_quota", combine: math.Min, whyUnknown: noQuota, value: func(s *memberData) cluster.Opt[float64] {
+		return s.quota
+	}},
+	{name: "db_growth_rate_bytes_per_hour", combine: math.Max, whyUnknown: tooShort, value: func(s *memberData) cluster.Opt[float64] {
+		g, ok := s.view.Growth[s.ID]
+		return cluster.Opt[float64]{V: g.Size * time.Hour.Seconds(), OK: ok}
+	}},
+	{name: "disk_usage", combine: math.Max, whyUnknown: noStatus, value: func(s *memberData) cluster.Opt[float64] {
+		return asFloat(s.status.DBSize)
+	}},
+	{name: "disk_available_percent", combine: math.Min, whyUnknown: noQuota, value: func(s *memberData) cluster.Opt[float64] {
+		quota, known := s.quota.Get()
+		if !known || quota <= 0 {
+			return cluster.Opt[float64]{}
+		}
+		return cluster.Map(s.status.DBSize, func(size int64) float64 { return 100 * max(1-float64(size)/quota, 0) })
+	}},
+	{name: "proposal_committed", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsCommitted)},
+	{name: "proposal_applied", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsApplied)},
+	{name: "proposal_pending", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsPending)},
+	{name: "proposal_failed", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestProposalsFailed)},
+	{name: "memory_usage", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestResidentMemory)},
+	{name: "cpu_usage", combine: math.Max, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+		return s.usage.CPU
+	}},
+	{name: "open_fds", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestOpenFDs)},
+	{name: "network_in", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+		return s.usage.Received
+	}},
+	{name: "network_out", combine: add, whyUnknown: tooEarly, value: func(s *memberData) cluster.Opt[float64] {
+		return s.usage.Sent
+	}},
+	{name: "active_connections", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestActiveStreams)},
+	{name: "keys", combine: math.Max, whyUnknown: ownMetrics, value: reported(cluster.DigestKeys)},
+	{name: "watcher_count", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestWatchers)},
+	{name: "slow_watcher_count", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestSlowWatchers)},
+	{name: "pending_events", combine: add, whyUnknown: ownMetrics, value: reported(cluster.DigestPendingEvents)},
+	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+		return inMilliseconds(s.disk.WALFsyncP95)
+	}},
+	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+		return inMilliseconds(s.disk.WALFsync)
+	}},
+	{name: "commit_duration_p95", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+		return inMilliseconds(s.disk.BackendCommitP95)
+	}},
+	{name: "commit_duration_p99", combine: math.Max, whyUnknown: noDisk, value: func(s *memberData) cluster.Opt[float64] {
+		return inMilliseconds(s.disk.BackendCommit)
+	}},
+}
+
+// reported returns a value from the member's own metrics.
+func reported(name string) func(*memberData) cluster.Opt[float64] {
+	return func(s *memberData) cluster.Opt[float64] { return s.digest.Value(name) }
+}
+
+// latency returns a quantile of the probe latency, in milliseconds.
+func latency(op string, quantile float64) func(*memberData) cluster.Opt[float64] {
+	return func(s *memberData) cluster.Opt[float64] {
+		for _, l := range s.view.Latency {
+			if l.Member == s.Label && l.Op == op {
+				v, ok := l.Quantiles[quantile]
+				return inMilliseconds(cluster.Opt[float64]{V: v, OK: ok})
+			}
+		}
+		return cluster.Opt[float64]{}
+	}
+}
+
+func inMilliseconds(o cluster.Opt[float64]) cluster.Opt[float64] {
+	return cluster.Map(o, func(seconds float64) float64 { return seconds * 1000 })
+}
+
+func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
+	return cluster.Map(o, func(n int64) float64 { return float64(n) })
+}
+
+// needs reports whether the metric of the cluster is unknown without that of a member. Members
+// that are down are ignored. A sum would be too low without one that may be running.
+func (f metricSpec) needs(m *cluster.Member) bool {
+	isSum := f.combine(1, 1) > 1
+	return m.Up.Or(isSum && m.Started)
+}
+
+// current returns the current metrics. Some come from earlier rounds, as in /metrics.
+func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
+	v := &view.Verdict
+	members, unavailable := []map[string]any{}, unknownFields{}
+	answer := map[string]any{"cluster": v.Cluster, "timestamp": timeOf(v.Start)}
+
+	clients := map[string]diagnose.Clients{}
+	for _, c := range diagnose.ClientsOf(view) {
+		clients[c.Member] = c
+	}
+
+	totals, missing := map[string]cluster.Opt[float64]{}, map[string]string{}
+	for i := range v.Members {
+		s := memberDataOf(view, &v.Members[i])
+		g, line := unknownFields{}, map[string]any{
+			"id": s.ID.String(), "name": s.Label,
+			"client_versions": orEmpty(clients[s.Label].Versions), "client_methods": orEmpty(clients[s.Label].Methods),
+		}
+		for _, f := range currentMetrics {
+			value, why := f.value(s), f.whyUnknown
+			if cluster.IsFalse(s.Up) { // what is left is from before
+				value, why = cluster.Opt[float64]{}, "the member does not respond"
+			}
+			line[f.name] = finite(&g, f.name, value, why)
+
+			before, begun := totals[f.name].Get()
+			switch own, ok := value.Get(); {
+			case ok && begun:
+				totals[f.name] = cluster.Known(f.combine(before, own))
+			case ok:
+				totals[f.name] = value
+			case f.needs(&v.Members[i]):
+				missing[f.name] = "unknown for " + s.Label + ": " + f.whyUnknown
+			}
+		}
+		line["unavailable"] = g
+		members = append(members, line)
+	}
+
+	for _, f := range currentMetrics {
+		total := totals[f.name]
+		total.OK = total.OK && missing[f.name] == ""
+		answer[f.name] = finite(&unavailable, f.name, total, cmp.Or(missing[f.name], f.whyUnknown))
+	}
+	answer["members"], answer["unavailable"] = members, unavailable
+	return answer, nil
+}
+
+func memberDataOf(view *fleet.View, m *cluster.Member) *memberData {
+	s := &memberData{Member: m, view: view, usage: view.Usage[m.ID], disk: view.Disks[m.ID]}
+	if m.Status != nil {
+		s.status, s.rtt = *m.Status, cluster.Known(float64(m.Status.Took.Microseconds())/1000)
+	}
+	if q, ok := view.Quotas[m.ID]; ok {
+		s.quota = cluster.Known(q.Bytes)
+	}
+	for i := range view.Digests {
+		if view.Digests[i].Member == m.Label {
+			s.digest = view.Digests[i].Digest
+		}
+	}
+	return s
+}
+
+// latencyWindow has the recent latencies of one kind of request, in milliseconds.
+type latencyWindow struct {
+	P50         *float64      `json:"p50"`
+	P95         *float64      `json:"p95"`
+	P99         *float64      `json:"p99"`
+	Min         *float64      `json:"min"`
+	Max         *float64      `json:"max"`
+	Avg         *float64      `json:"avg"`
+	Samples     int           `json:"samples"`
+	Unavailable unknownFields `json:"unavailable"`
+}
+
+// latencyWindowOf combines the windows of all members: quantiles are those of the slowest
+// member.
+func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
+	w := latencyWindow{Unavailable: unknownFields{}}
+	var low, high, mean cluster.Opt[float64]
+	var sum float64
+	quantiles := map[float64]cluster.Opt[float64]{}
+	for _, l := range view.Latency {
+		if l.Op != op || l.Count == 0 {
+			continue
+		}
+		w.Samples += l.Count
+		sum += l.Sum
+		low, high = cluster.Known(min(low.Or(l.Min), l.Min)), cluster.Known(max(high.Or(l.Max), l.Max))
+		mean = cluster.Known(sum / float64(w.Samples))
+		for q, v := range l.Quantiles {
+			quantiles[q] = cluster.Known(max(quantiles[q].Or(v), v))
+		}
+	}
+
+	g := &w.Unavailable
+	w.P50 = nullable(g, "p50", inMilliseconds(quantiles[0.5]), why)
+	w.P95 = nullable(g, "p95", inMilliseconds(quantiles[0.95]), why)
+	w.P99 = nullable(g, "p99", inMilliseconds(quantiles[0.99]), why)
+	w.Min, w.Max = nullable(g, "min", inMilliseconds(low), why), nullable(g, "max", inMilliseconds(high), why)
+	w.Avg = nullable(g, "avg", inMilliseconds(mean), why)
+	return w
+}
+
+// latencies returns the recent latencies of the probes.
+func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
+	network := map[string]*float64{}
+	unavailable := unknownFields{}
+	for i := range view.Verdict.Members {
+		s := memberDataOf(view, &view.Verdict.Members[i])
+		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, "the member does not respond")
+	}
+	return struct {
+		Cluster      string              `json:"cluster"`
+		Read         latencyWindow       `json:"read_latency"`
+		Serializable latencyWindow       `json:"serializable_read_latency"`
+		Write        latencyWindow       `json:"write_latency"`
+		Network      map[string]*float64 `json:"network_latency"`
+		Unavailable  unknownFields       `json:"unavailable"`
+		Timestamp    time.Time           `json:"timestamp"`
+	}{
+		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, tooFew),
+		Serializable: latencyWindowOf(view, observe.OpReadSerializable, tooFew), Write: latencyWindowOf(view, observe.OpWrite, noWrites),
+		Network: network, Unavailable: unavailable, Timestamp: timeOf(view.Verdict.Start),
+	}, nil
+}

@@ -1,0 +1,24 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+func TestSumNeedsEveryMemberThatMayRun(t *testing.T) {
+	view := fleet.View{Usage: map[cluster.ID]fleet.Usage{1: {Requests: cluster.Known(10.0)}}}
+	for up, summed := range map[cluster.Opt[bool]]bool{cluster.Known(false): true, {}: false} {
+		view.Verdict.Members = []cluster.Member{{ID: 1, Started: true, Up: cluster.Known(true)}, {ID: 2, Started: true, Up: up}}
+		answer, err := new(api).current(nil, &view)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		fields, _ := answer.(map[string]any)
+		if rate, _ := fields["request_rate"].(*float64); (rate != nil) != summed {
+			t.Errorf("the second member is up %v: there is a sum: %t, want %t", up, rate != nil, summed)
+		}
+	}
+}

@@ -1,0 +1,152 @@
+package api
+
+import (
+	"bytes"
+	"encoding/csv"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// historyMetric is a metric with a history. Its name is the one in /metrics, without
+// etcd_monitor_.
+type historyMetric struct {
+	name   string
+	metric store.Metric
+	member bool // it is a metric of members, and otherwise one of the cluster
+}
+
+var historyMetrics = []historyMetric{
+	{name: "cluster_up", metric: store.Up},
+	{name: "cluster_has_quorum", metric: store.Confirmed},
+	{name: "member_up", metric: store.Up, member: true},
+	{name: "member_db_size_bytes", metric: store.Size, member: true},
+	{name: "member_db_in_use_bytes", metric: store.InUse, member: true},
+	{name: "member_raft_lag_entries", metric: store.Lag, member: true},
+	{name: "member_rtt_seconds", metric: store.RTT, member: true},
+}
+
+// series is the history of a metric for one member, or for the cluster. Its points are
+// pairs of Unix time and value.
+type series struct {
+	Metric string            `json:"metric"`
+	Labels map[string]string `json:"labels"`
+	Points [][2]float64      `json:"points"`
+}
+
+type historyResponse struct {
+	Source    string    `json:"source"`
+	Cluster   string    `json:"cluster"`
+	From      time.Time `json:"from"`
+	To        time.Time `json:"to"`
+	Step      float64   `json:"step_seconds"`
+	Truncated bool      `json:"truncated"`
+	Partial   bool      `json:"partial"`
+	Series    []series  `json:"series"`
+}
+
+const maxPoints = 11_000 // of a series, as in Prometheus
+
+// period returns the time that is asked for: the last hour by default.
+func (q *apiRequest) period() (from, to time.Time) {
+	from, to, length := q.timeParam("from"), q.timeParam("to"), q.durationParam("duration", time.Hour)
+	if to.IsZero() {
+		to = time.Now()
+	}
+	if from.IsZero() {
+		from = to.Add(-length)
+	}
+	if !from.Before(to) {
+		q.invalid("from", "must be before to")
+	}
+	return from, to
+}
+
+// history returns history from memory, and older history from the archive if there is
+// one. With a step, each point covers the time until the next point.
+func (a *api) history(q *apiRequest) (any, error) {
+	names := make([]string, len(historyMetrics))
+	for i, c := range historyMetrics {
+		names[i] = c.name
+	}
+
+	wanted := q.listParam("metric", names...)
+	from, to := q.period()
+	step, limit := q.durationParam("step", 0), q.intParam("limit", maxPoints, maxPoints)
+	aggregate := q.enumParam("aggregate", "avg", "min", "max", "last", "p95")
+	format, source := q.enumParam("format", "json", "csv"), q.enumParam("source", "auto", "memory", "storage")
+	name := q.cluster()
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+
+	points, err := a.Fleet.History(name, from.Add(-time.Nanosecond))
+	if err != nil {
+		return nil, q.mapError(err)
+	}
+	points = slices.DeleteFunc(points, func(p store.Point) bool { return p.At.After(to) })
+	labels, err := a.Fleet.Labels(name)
+	if err != nil {
+		return nil, q.mapError(err)
+	}
+
+	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPoints), Aggregate: store.Aggregate(aggregate)}
+	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
+	if a.Archive != nil && (source == "storage" || source != "memory" && !store.Reach(points, from)) {
+		past, truncated, err = a.readNewest(q, span, points)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	answer := historyResponse{
+		Source: past.Source, Cluster: name, From: timeOf(from), To: timeOf(to), Step: past.Step.Seconds(),
+		Truncated: truncated, Partial: past.Partial, Series: []series{},
+	}
+	for i := range historyMetrics {
+		c := &historyMetrics[i]
+		if !selects(wanted, c.name) {
+			continue
+		}
+		for _, s := range c.series(&past, span.Aggregate, labels) {
+			if len(s.Points) > limit { // the newest stay
+				s.Points, answer.Truncated = s.Points[len(s.Points)-limit:], true
+			}
+			answer.Series = append(answer.Series, s)
+		}
+	}
+
+	if format == "csv" {
+		return answer.csv()
+	}
+	return answer, nil
+}
+
+func (h *historyResponse) csv() (content, error) {
+	rows := [][]string{{"time", "cluster", "member", "metric", "value"}}
+	for _, s := range h.Series {
+		for _, p := range s.Points {
+			at := time.UnixMilli(int64(p[0] * 1000)).UTC().Format(time.RFC3339)
+			rows = append(rows, []string{at, h.Cluster, s.Labels["member"], s.Metric, strconv.FormatFloat(p[1], 'g', -1, 64)})
+		}
+	}
+	t, err := encodeCSV(rows)
+	t.partial = h.Partial
+	return t, err
+}
+
+// encodeCSV encodes rows as CSV. Numbers stay numbers, and text stays text.
+func encodeCSV(rows [][]string) (content, error) {
+	for _, row := range rows {
+		for i, cell := range row {
+			if _, err := strconv.ParseFloat(cell, 64); err != nil {
+				row[i] = store.Cell(cell)
+			}
+		}
+	}
+	var buf bytes.Buffer
+	err := csv.NewWriter(&buf).WriteAll(rows)
+	return content{contentType: "text/csv; charset=utf-8", body: buf.Bytes()}, err
+}

@@ -1,0 +1,196 @@
+package api
+
+import (
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+const requestIDHeader = "X-Request-ID"
+
+// withRequestID sets the request ID of the client, or a new one, in the response, so that
+// both sides can find the request in their logs.
+func withRequestID(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		id := r.Header.Get(requestIDHeader)
+		if !isRequestID(id) {
+			id = strconv.FormatUint(rand.Uint64(), 16)
+		}
+		w.Header().Set(requestIDHeader, id)
+		next.ServeHTTP(w, r)
+	})
+}
+
+var isRequestID = regexp.MustCompile(`^[0-9A-Za-z._-]{1,64}$`).MatchString
+
+// withCORS allows requests from pages of other origins, as configured (CORS).
+func withCORS(c config.CORS, next http.Handler) http.Handler {
+	if len(c.Origins) == 0 {
+		return next
+	}
+
+	all := slices.Contains(c.Origins, "*")
+	methods, headers := strings.Join(c.Methods, ", "), strings.Join(c.Headers, ", ")
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		origin, h := r.Header.Get("Origin"), w.Header()
+		allowed := origin != "" && (all || slices.Contains(c.Origins, origin))
+		if !all {
+			h.Add("Vary", "Origin")
+		}
+		if allowed {
+			if all {
+				origin = "*"
+			}
+			h.Set("Access-Control-Allow-Origin", origin)
+			h.Set("Access-Control-Expose-Headers", "ETag, Location, Retry-After, "+requestIDHeader)
+			if c.Credentials {
+				h.Set("Access-Control-Allow-Credentials", "true")
+			}
+		}
+
+		if r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
+			next.ServeHTTP(w, r)
+			return
+		}
+
+		if allowed {
+			h.Set("Access-Control-Allow-Methods", methods)
+			if headers != "" {
+				h.Set("Access-Control-Allow-Headers", headers)
+			}
+			h.Set("Access-Control-Max-Age", "600")
+		}
+		w.WriteHeader(http.StatusNoContent)
+	})
+}
+
+// maxClients is how many clients are tracked. Beyond that, idle clients are dropped,
+// or all if none is idle.
+const maxClients = 10_000
+
+// limits are the limits of the API: the request rate of each client, and the number of
+// concurrent requests.
+type limits struct {
+	settings    config.API
+	concurrency *concurrencyLimiter
+
+	mu      sync.Mutex // guards what follows
+	clients map[string]*rate.Limiter
+}
+
+// concurrencyLimiter limits concurrent requests. If all slots are taken, a client that has none still
+// gets one, so that no client can use them up; there are at most as many again.
+type concurrencyLimiter struct {
+	limit int
+
+	mu    sync.Mutex     // guards what follows
+	used  map[string]int // by client
+	total int
+}
+
+func newConcurrencyLimiter(limit int) *concurrencyLimiter {
+	return &concurrencyLimiter{limit: limit, used: map[string]int{}}
+}
+
+// acquire takes a slot, and returns false if there is none.
+func (p *concurrencyLimiter) acquire(client string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.total >= p.limit && (p.used[client] > 0 || p.total >= 2*p.limit) {
+		return false
+	}
+	p.used[client]++
+	p.total++
+	return true
+}
+
+func (p *concurrencyLimiter) release(client string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.total--
+	p.used[client]--
+	if p.used[client] == 0 {
+		delete(p.used, client)
+	}
+}
+
+// admitStream takes a slot for the stream that r requests. The caller must call release at its end.
+func (p *concurrencyLimiter) admitStream(w http.ResponseWriter, r *http.Request) (release func(), err error) {
+	client := clientOf(r)
+	if !p.acquire(client) {
+		w.Header().Set("Connection", "close") // it would count against the connections of other clients
+		return nil, refuse(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").after(heartbeat)
+	}
+	return func() { p.release(client) }, nil
+}
+
+func newLimits(c config.API) *limits {
+	return &limits{settings: c, concurrency: newConcurrencyLimiter(c.MaxConcurrent), clients: map[string]*rate.Limiter{}}
+}
+
+// limited serves next within the limits.
+func (a *api) limited(next http.Handler) http.Handler {
+	l := a.limits
+	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
+		client := clientOf(r)
+		if wait := l.wait(client); wait > 0 {
+			return refuse(http.StatusTooManyRequests, "", "too many requests").after(wait)
+		}
+		if !l.concurrency.acquire(client) {
+			return refuse(http.StatusServiceUnavailable, "", "too many concurrent requests").after(time.Second)
+		}
+		defer l.concurrency.release(client)
+		next.ServeHTTP(w, r)
+		return nil
+	})
+}
+
+// wait returns how long a client must wait before its next request; 0 if the request
+// is allowed now.
+func (l *limits) wait(client string) time.Duration {
+	if l.settings.Rate <= 0 {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	limiter := l.clients[client]
+	if limiter == nil {
+		if len(l.clients) >= maxClients {
+			l.evictClients()
+		}
+		limiter = rate.NewLimiter(rate.Limit(l.settings.Rate), l.settings.Burst)
+		l.clients[client] = limiter
+	}
+	if limiter.Allow() {
+		return 0
+	}
+	return time.Duration(float64(time.Second) / l.settings.Rate)
+}
+
+// evictClients drops idle clients, whose burst is available in full again, or all clients if
+// none is idle. The caller holds mu.
+func (l *limits) evictClients() {
+	maps.DeleteFunc(l.clients, func(_ string, c *rate.Limiter) bool { return c.Tokens() >= float64(l.settings.Burst) })
+	if len(l.clients) >= maxClients {
+		clear(l.clients)
+	}
+}
+
+// clientOf identifies a client by its user, otherwise by its address.
+func clientOf(r *http.Request) string {
+	if c := httpserver.CallerOf(r.Context()); c.Name != "" {
+		return string(c.Method) + " " + c.Name
+	}
+	return httpserver.ClientOf(r.RemoteAddr)
+}

@@ -1,0 +1,165 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// Operations changes clusters. Every change is planned first, then started by a user.
+type Operations interface {
+	// Plan plans an operation for the current state of the cluster.
+	Plan(ctx context.Context, c config.Cluster, by string, o ops.Operation) (ops.Job, error)
+	// Start runs a plan for a cluster, and returns at once.
+	Start(c config.Cluster, id, by string) (ops.Job, error)
+	// List lists the plans and operations, newest first.
+	List() []ops.Job
+	// Cancel ends an operation after its current step; false if it is not running.
+	Cancel(id string) bool
+}
+
+// operationRequest is a request about a cluster.
+type operationRequest struct {
+	ops.Request
+
+	Cluster string `json:"cluster"`
+}
+
+// planOperation creates a plan. It changes nothing, but reads the cluster with the login
+// for operations, so it requires the same permission as running the plan.
+func (a *api) planOperation(w http.ResponseWriter, r *http.Request) error {
+	q := a.newRequest(r)
+	var b operationRequest
+	if err := q.parseBody(w, &b, &b.Cluster); err != nil {
+		return err
+	}
+	c, err := a.clusterToChange(r, b.Cluster, b.Membership())
+	if err != nil {
+		return err
+	}
+
+	var defaults config.Defragment
+	if f := a.Configuration(); f != nil {
+		defaults = f.Defragment()
+	}
+	o, err := b.Parse(defaults)
+	if err != nil {
+		return refuse(http.StatusBadRequest, "invalid_parameter", "%s", err)
+	}
+
+	job, err := a.Operations.Plan(r.Context(), c, callerName(r), o)
+	if err != nil {
+		return refuse(http.StatusBadGateway, "cluster_unreachable", "%s", err)
+	}
+	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusCreated)
+}
+
+// clusterToChange returns a cluster that the caller may change. Changes to its members require
+// the role admin.
+func (a *api) clusterToChange(r *http.Request, name string, membership bool) (config.Cluster, error) {
+	if err := a.authorizeChange(r, name); err != nil {
+		return config.Cluster{}, err
+	}
+	c, ok := a.configOf(name)
+	if !ok {
+		return c, a.newRequest(r).mapError(fleet.ErrUnknownCluster)
+	}
+	may := rightsOf(r)
+	return c, may.require(!membership || may.hasRole(name, c.Labels, config.Admin), "changing the members of a cluster requires the role admin (api.auth.bindings)")
+}
+
+// configOf returns the configuration of a cluster; ok is false if there is none.
+func (a *api) configOf(name string) (c config.Cluster, ok bool) {
+	return find(a.Fleet.Configs(), func(c config.Cluster) bool { return c.Name == name })
+}
+
+func callerName(r *http.Request) string { return cmp.Or(httpserver.CallerOf(r.Context()).Name, "api") }
+
+// sendCreated sends something that the API has created, with its path below the API.
+func (a *api) sendCreated(w http.ResponseWriter, v any, path string, code int) error {
+	e, err := encode(v)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Location", a.Prefix+root+path)
+	w.Header().Set("Content-Type", e.contentType)
+	w.WriteHeader(code)
+	_, _ = w.Write(e.body)
+	return nil
+}
+
+var errNoOperation = refuse(http.StatusNotFound, "", "there is no such operation, or it was deleted")
+
+// jobOf returns an operation that the caller may see.
+func (a *api) jobOf(id string) (job ops.Job, ok bool) {
+	return find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
+}
+
+// redacted returns an operation for the caller of r. Names of keys are only for callers who
+// may change the cluster.
+func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
+	if a.mayChangeCluster(rightsOf(r), job.Cluster) != nil {
+		job.Plan.Prefixes = nil
+	}
+	return job
+}
+
+func (a *api) operations(q *apiRequest) (any, error) {
+	var list []ops.Job
+	for _, job := range a.Operations.List() {
+		list = append(list, a.redacted(q.Request, job))
+	}
+	return struct {
+		Operations []ops.Job `json:"operations"`
+		Count      int       `json:"count"`
+	}{orEmpty(list), len(list)}, nil
+}
+
+func (a *api) oneOperation(q *apiRequest) (any, error) {
+	job, ok := a.jobOf(q.PathValue("id"))
+	if !ok {
+		return nil, errNoOperation
+	}
+	return a.redacted(q.Request, job), nil
+}
+
+// startOperation runs a plan.
+func (a *api) startOperation(w http.ResponseWriter, r *http.Request) error {
+	job, ok := a.jobOf(r.PathValue("id"))
+	if !ok {
+		return errNoOperation
+	}
+	c, err := a.clusterToChange(r, job.Cluster, job.Plan.Membership())
+	if err != nil {
+		return err
+	}
+	job, err = a.Operations.Start(c, job.ID, callerName(r))
+	switch {
+	case errors.Is(err, ops.ErrNoJob):
+		return errNoOperation
+	case err != nil:
+		return refuse(http.StatusConflict, "operation_refused", "%s", err)
+	}
+	return a.sendCreated(w, job, "/operations/"+job.ID, http.StatusAccepted)
+}
+
+func (a *api) cancelOperation(w http.ResponseWriter, r *http.Request) error {
+	job, ok := a.jobOf(r.PathValue("id"))
+	if !ok {
+		return errNoOperation
+	}
+	if _, err := a.clusterToChange(r, job.Cluster, false); err != nil {
+		return err
+	}
+	if !a.Operations.Cancel(job.ID) {
+		return refuse(http.StatusConflict, "not_running", "the operation is not running")
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}

@@ -1,0 +1,52 @@
+package page
+
+import (
+	"cmp"
+	"embed"
+	"encoding/hex"
+	"hash/fnv"
+	"mime"
+	"net/http"
+	"path"
+	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// assets are the files that pages load. Third-party files keep their names, with
+// their licences next to them.
+//
+//go:embed static
+var assets embed.FS
+
+// assetURL returns the path of a file below the root. It changes with the content.
+func assetURL(name string) string { return "static/" + name + "?v=" + versions()[name] }
+
+// versions has a hash of each file. It is computed on first use, because reading the files
+// makes them resident.
+var versions = sync.OnceValue(func() map[string]string {
+	all := map[string]string{}
+	entries, _ := assets.ReadDir("static") // what is embedded can be read
+	for _, e := range entries {
+		content, _ := assets.ReadFile("static/" + e.Name())
+		sum := fnv.New64a()
+		_, _ = sum.Write(content)
+		all[e.Name()] = hex.EncodeToString(sum.Sum(nil))
+	}
+	return all
+})
+
+// serveAsset serves a file. At the address with its version, the file never changes.
+func serveAsset(w http.ResponseWriter, r *http.Request) error {
+	name := r.PathValue("file")
+	content, err := assets.ReadFile("static/" + name)
+	if err != nil {
+		return &httpserver.Error{Status: http.StatusNotFound}
+	}
+	w.Header().Set("Content-Type", cmp.Or(mime.TypeByExtension(path.Ext(name)), "text/plain; charset=utf-8"))
+	w.Header().Set("Cache-Control", "no-cache")
+	if r.URL.Query().Get("v") == versions()[name] {
+		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
+	}
+	return httpserver.Send(w, r, content)
+}

@@ -1,0 +1,445 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// clusterPage is the content of a cluster's page, as text. html/template escapes
+// all of it: much of it is remote input.
+type clusterPage struct {
+	Name           string
+	Path           string // of its page, escaped, below clusters/
+	Labels         map[string]string
+	State          cluster.HealthState
+	Summary        string
+	Since          string // of the worst reason, or of the last event
+	NextFailure    string
+	Likewise       string   // other members to which the summary applies
+	Runbook        string   // for the summary
+	Reasons        []reason // besides the summary
+	Causes         []causeRow
+	BlindSpots     []diagnose.Remark
+	Facts          []fact
+	Topology       topology
+	Members        []memberRow
+	Failed         []failure
+	Clients        []clientRow
+	APIServers     string             // which versions of clients they are
+	Findings       []diagnose.Finding // about the releases of etcd that run
+	Upgrades       []diagnose.Upgrade
+	ReleasesAsOf   string
+	Alerts         alertsPart
+	Remedies       remedies
+	Benchmarks     []benchmarkRow
+	BenchmarkTypes []string
+	Operations     []operationRow
+	Outage         bool // a defragmentation makes all clients wait, which the user has to accept
+	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
+	Events         []eventRow
+	Window         window // that the charts show
+}
+
+// reason is a reason for the state, with the runbook that helps.
+type reason struct {
+	Severity cluster.Severity
+	Text     string
+	Likewise string // other members to which the same applies
+	Since    string // "" if unknown
+	Runbook  string // name; "" if there is none
+}
+
+// fact is one value that describes the whole cluster.
+type fact struct {
+	Name, Value, Note string
+	State             cluster.HealthState // "" for no colour
+	Used              int                 // percent for a bar
+	Bar               bool
+}
+
+type memberRow struct {
+	Name, Path, Role string
+	State            cluster.HealthState
+	Says             string // whether it serves requests, or why not
+	Bad              bool   // it does not serve requests
+	Version          string
+	Size             string
+	Used             int // percent of the quota
+	HasQuota         bool
+	Space            cluster.HealthState // of the database; "" for no colour
+	Answer           string              // round trip of Status from here
+	Trend            string              // of the round trip, as an SVG path
+	Fsync            string
+	Lag              string
+}
+
+// clientRow is what the clients of one member request.
+type clientRow struct{ Member, Path, Versions, Methods, Watchers, Slow, Pending string }
+
+// failure is an endpoint to which a request failed.
+type failure struct{ Endpoint, Member, Reason, Text string }
+
+func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event, now time.Time) clusterPage {
+	v := &view.Verdict
+	voters, counted := v.Voters.Get()
+	p := clusterPage{
+		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
+		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
+		ReleasesAsOf: cluster.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
+	}
+	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
+		p.Likewise, p.Runbook, p.Reasons = reasons[0].Likewise, reasons[0].Runbook, reasons[1:]
+	}
+	p.BlindSpots = diagnose.Remarks(diagnose.BlindSpotsOf(view))
+
+	if v.Start.IsZero() {
+		return p
+	}
+
+	p.Facts = factsOf(view, events, now)
+	p.Topology = topologyOf(view)
+
+	trends := trendsOf(points)
+	for i := range v.Members {
+		m := &v.Members[i]
+		row := memberRowOf(m, view)
+		row.Trend = trends[m.ID]
+		p.Members = append(p.Members, row)
+	}
+	slices.SortFunc(p.Members, func(a, b memberRow) int { return strings.Compare(a.Name, b.Name) })
+
+	p.APIServers = diagnose.Explain(diagnose.APIServersOf(view))
+	for _, c := range diagnose.ClientsOf(view) {
+		p.Clients = append(p.Clients, clientRow{
+			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.Frequencies(c.Versions), Methods: diagnose.Frequencies(c.Methods),
+			Watchers: countOf(c.Watchers), Slow: countOf(c.SlowWatchers), Pending: countOf(c.PendingEvents),
+		})
+	}
+
+	p.Findings, p.Upgrades = diagnose.Versions(view)
+	for _, f := range v.Failed {
+		p.Failed = append(p.Failed, failure{
+			Endpoint: cluster.SafeEndpoint(f.Endpoint), Member: f.Member,
+			Reason: cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason)), Text: f.Failure.Text,
+		})
+	}
+	return p
+}
+
+func countOf(v *float64) string {
+	if v == nil {
+		return unknown
+	}
+	return formatCount(*v)
+}
+
+// reasonsOf combines reasons that apply to several members.
+func reasonsOf(all []cluster.HealthReason, events []store.Event, now time.Time) []reason {
+	type kind struct {
+		code     string
+		severity cluster.Severity
+	}
+	var reasons []reason
+	indexes, others := map[kind]int{}, map[kind][]string{}
+	for _, r := range all {
+		k := kind{r.Code, r.Severity}
+		if index, ok := indexes[k]; ok && r.Member != "" {
+			others[k] = append(others[k], r.Member)
+			reasons[index].Likewise = joinWords(others[k])
+			continue
+		}
+		indexes[k] = len(reasons)
+		reasons = append(reasons, reason{Severity: r.Severity, Text: r.Text, Since: since(r, events, now), Runbook: runbookOf(r.Alert)})
+	}
+	return reasons
+}
+
+// runbookOf returns the name of an alert's runbook, "" if there is none.
+func runbookOf(alert string) string {
+	if slices.Contains(docs.Runbooks(), alert) {
+		return alert
+	}
+	return ""
+}
+
+// factsOf leaves out certificates and backups if there are none.
+func factsOf(view *fleet.View, events []store.Event, now time.Time) []fact {
+	return slices.DeleteFunc([]fact{
+		quorumFact(view), leaderFact(view, events, now), readFact(view), databaseFact(view, now), certificateFact(view, now), backupFact(view, now),
+	}, func(f fact) bool { return f.Value == "" })
+}
+
+// backupFact describes the newest backup. It has no value if no backups are configured.
+func backupFact(view *fleet.View, now time.Time) fact {
+	f, b := fact{Name: "Last backup"}, view.Backups
+	switch {
+	case b == nil:
+		return f
+	case !b.OK:
+		f.Value, f.Note = unknown, "backups cannot be read: "+b.Failure
+		return f
+	case len(b.List) == 0:
+		f.Value, f.Note = "none", "no backup found"+backupRemarks(b)
+		return f
+	}
+	last := b.List[0]
+	f.Value, f.Note = formatDuration(now.Sub(last.Time))+" ago", cluster.Bytes(float64(last.Size))
+	if !last.Proven.IsZero() {
+		f.Note += ", tested by a restore"
+	} else if b.Proof && b.ProofKnown() {
+		f.Note += ", not tested"
+	}
+	f.Note += backupRemarks(b)
+	return f
+}
+
+// backupRemarks names what could not be read or is not counted, without the usual logs and
+// checksums beside the backups.
+func backupRemarks(b *fleet.Backups) string {
+	var text strings.Builder
+	for _, g := range backup.Groups(b.Unread) {
+		fmt.Fprintf(&text, "; %d not read (%s)", g.Count, g.First.Reason)
+	}
+	for _, g := range backup.Groups(b.LeftOut) {
+		if b.Count == 0 || g.First.Reason.Foreign() {
+			fmt.Fprintf(&text, "; %d left out (%s)", g.Count, g.First.Reason)
+		}
+	}
+	for _, h := range b.Hazards {
+		fmt.Fprintf(&text, "; %s", h.Text)
+	}
+	return text.String()
+}
+
+func quorumFact(view *fleet.View) fact {
+	v := &view.Verdict
+	f := fact{Name: "Voting members", Value: unknown}
+	if v.Voters.OK && v.VotersConfirmed.OK {
+		f.Value = formatNumber(v.VotersConfirmed) + " of " + formatNumber(v.Voters)
+		f.Note = "serving; the quorum is " + formatNumber(v.QuorumSize)
+	}
+	if cluster.IsFalse(v.HasQuorum) {
+		f.State = cluster.Unhealthy
+	}
+	return f
+}
+
+func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
+	v := &view.Verdict
+	f := fact{Name: "Leader", Value: unknown}
+	if m := v.Member(v.Leader.Leader); m != nil && m.ID != 0 {
+		f.Value = m.Label
+	}
+	since, changed := view.Track.LeaderSince.Get()
+	for i := range events { // a stored event may be from before the start
+		if e := &events[i]; !changed && e.Type == store.LeaderChanged && v.Term == cluster.Known(e.Number("term")) {
+			since, changed = e.Time, true
+		}
+	}
+	switch {
+	case v.Leader.Leader == 0:
+		f.Note = "no confirmed leader"
+	case changed:
+		f.Note = "for " + formatDuration(now.Sub(since)) + ", term " + formatNumber(v.Term)
+	default:
+		f.Note = "no change since etcd-monitor started, term " + formatNumber(v.Term)
+	}
+	return f
+}
+
+// readFact is the slowest member's latency of linearizable reads. Percentiles cannot be merged,
+// and a common sample would hide one slow member.
+func readFact(view *fleet.View) fact {
+	f := fact{Name: "Slowest reads", Value: unknown, Note: "no samples yet"}
+	if !view.Verdict.Up {
+		f.Note = "no member responds"
+	}
+	slowest := 0.0
+	for _, l := range view.Latency {
+		if q, ok := l.Quantiles[0.95]; ok && l.Op == "read_linearizable" && q > slowest {
+			slowest = q
+			f.Value, f.Note = formatSeconds(cluster.Known(q)), "p95 via "+l.Member
+		}
+	}
+	return f
+}
+
+// databaseFact describes the member that is closest to its quota.
+func databaseFact(view *fleet.View, now time.Time) fact {
+	f := fact{Name: "Database", Value: unknown}
+	maxUsed, largest := -1.0, int64(-1)
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		size, known := m.DBSize().Get()
+		if !known {
+			continue
+		}
+
+		quota, ok := view.Quotas[m.ID]
+		if !ok || quota.Bytes <= 0 || math.IsInf(quota.Bytes, 1) {
+			if maxUsed < 0 && size > largest {
+				largest = size
+				f.Value, f.Note = cluster.Bytes(float64(size)), "quota unknown"
+			}
+			continue
+		}
+
+		used := float64(size) / quota.Bytes
+		if used <= maxUsed {
+			continue
+		}
+		maxUsed = used
+		f.Bar, f.Used = true, min(int(math.Ceil(100*used)), 100)
+		f.Value = percent(used)
+		when := fullWhen(size, quota.Bytes, view.Growth, m, now)
+		f.Note = "of " + cluster.Bytes(quota.Bytes) + ", " + when
+		f.State = databaseState(view.Health, m.Label)
+	}
+	return f
+}
+
+// databaseState is the state of a member's database according to the cluster's health.
+func databaseState(h cluster.Health, member string) cluster.HealthState {
+	return stateOf(h, func(r cluster.HealthReason) bool {
+		return r.Member == member && (strings.HasPrefix(r.Code, "database_") || r.Code == "alarm_active")
+	})
+}
+
+// stateOf returns the state for the first of the reasons that are about something, "" for none.
+func stateOf(h cluster.Health, about func(cluster.HealthReason) bool) cluster.HealthState {
+	switch i := slices.IndexFunc(h.Reasons, about); {
+	case i < 0:
+		return ""
+	case h.Reasons[i].Severity == cluster.Critical:
+		return cluster.Unhealthy
+	}
+	return cluster.Degraded
+}
+
+// farAhead is the limit beyond which a forecast based on a few hours is meaningless.
+const farAhead = 5 * 365 * 24 * time.Hour
+
+// fullWhen says when a database will reach its quota, and how long its growth was observed:
+// after a few minutes that may have been a burst.
+func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m *cluster.Member, now time.Time) string {
+	g, ok := growth[m.ID]
+	switch left := cluster.SecondsToQuota(size, quota, g); {
+	case left <= 0 || m.Alarms["NOSPACE"]:
+		return "full"
+	case !ok:
+		return "growth rate not known yet"
+	case left > farAhead.Seconds():
+		return "not growing"
+	default:
+		return "full on " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + formatDuration(g.Over)
+	}
+}
+
+func certificateFact(view *fleet.View, now time.Time) fact {
+	f := fact{Name: "Certificates"}
+	if len(view.Certificates) == 0 {
+		return f
+	}
+	first := slices.MinFunc(view.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	left := first.NotAfter.Sub(now)
+	f.Value, f.Note = formatDuration(left), "until "+first.NotAfter.UTC().Format("2 January 2006")
+	if left <= 0 {
+		f.Value = "expired"
+		f.Note = first.NotAfter.UTC().Format("2 January 2006")
+	}
+	f.State = stateOf(view.Health, func(r cluster.HealthReason) bool { return strings.HasPrefix(r.Code, "certificate_") })
+	return f
+}
+
+func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
+	r := memberRow{
+		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, view.Verdict.Leader, len(view.Verdict.List) > 0),
+		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
+		Fsync: formatSeconds(view.Disks[m.ID].WALFsync),
+	}
+	r.Bad = r.Says != serving && r.State == cluster.Unhealthy
+	if m.Status == nil {
+		return r
+	}
+	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), formatLatency(m.Status.Took)
+	allocated, known := m.Status.DBSize.Get()
+	if !known {
+		return r
+	}
+	size := float64(allocated)
+	r.Size = cluster.Bytes(size)
+	if q, ok := view.Quotas[m.ID]; ok && q.Bytes > 0 && !math.IsInf(q.Bytes, 1) {
+		r.Space = databaseState(view.Health, m.Label)
+		r.HasQuota, r.Used = true, min(int(math.Ceil(100*size/q.Bytes)), 100)
+	}
+	return r
+}
+
+// roleOf returns the role of a member. Without a member list (listed), nothing shows
+// whether it still is one.
+func roleOf(m *cluster.Member, leader cluster.Claim, listed bool) string {
+	switch {
+	case !m.Started:
+		return "never started"
+	case m.Learner:
+		return "learner"
+	case m.ID == leader.Leader:
+		return "leader"
+	case !m.Listed && listed:
+		return "no longer a member"
+	case m.Status == nil:
+		return "voter"
+	}
+	return "follower"
+}
+
+const serving = "serving"
+
+// servingStatusOf says whether a member serves requests, or why not.
+func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
+	switch {
+	case !m.Started:
+		return "never started"
+	case cluster.IsTrue(m.Partition):
+		return "cut off from its peers"
+	case m.Status != nil && m.Learner:
+		return "responding"
+	case m.Alarms["CORRUPT"]:
+		return "data corrupt"
+	case m.Alarms["NOSPACE"]:
+		return "rejects writes"
+	case m.Status != nil && v.CorruptSomewhere():
+		return "data in doubt"
+	case cluster.IsTrue(m.Confirmed):
+		return serving
+	}
+
+	for _, f := range v.Failed {
+		if f.Member == m.Label {
+			return cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason))
+		}
+	}
+
+	switch {
+	case m.Status != nil && m.Confirmed.OK:
+		return "responding, but cannot serve"
+	case m.Status != nil:
+		return "responding"
+	case cluster.IsFalse(m.Up):
+		return "no answer"
+	}
+	return "unknown"
+}

@@ -1,0 +1,128 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// fleetPage is the content of the page of all clusters: those that need
+// attention, worst first, then a compact list of the healthy ones.
+type fleetPage struct {
+	State   cluster.HealthState // of the worst
+	Summary string
+	Query   string
+	Labels  []label // offered as filters, from the clusters on the page
+	Troubled,
+	Healthy []clusterRow
+}
+
+// clusterRow is a cluster among others.
+type clusterRow struct {
+	Name, Path string
+	State      cluster.HealthState
+	Summary    string
+	More       int // reasons besides the one in Summary
+	Since      string
+	Members    string // serving members and all voting members, as in 2/3
+}
+
+type label struct{ Name, Value string }
+
+func fleetPageOf(views []fleet.View, events []store.Event, query string, now time.Time) fleetPage {
+	p := fleetPage{Query: query, State: cluster.Healthy, Labels: commonLabels(views)}
+	byCluster := map[string][]store.Event{}
+	for _, e := range events {
+		byCluster[e.Cluster] = append(byCluster[e.Cluster], e)
+	}
+
+	for i := range views {
+		v := &views[i]
+		row := clusterRow{
+			Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State, Summary: v.Health.Summary(),
+			More: max(len(v.Health.Reasons)-1, 0),
+		}
+		voters, votersKnown := v.Verdict.Voters.Get()
+		if serving, known := v.Verdict.VotersConfirmed.Get(); known && votersKnown {
+			row.Members = fmt.Sprintf("%d/%d", serving, voters)
+		}
+
+		if v.Health.State == cluster.Healthy {
+			p.Healthy = append(p.Healthy, row)
+			continue
+		}
+		row.Since = sinceOf(v.Health, byCluster[row.Name], now)
+		p.Troubled = append(p.Troubled, row)
+	}
+
+	slices.SortFunc(p.Troubled, func(a, b clusterRow) int {
+		return cmp.Or(a.State.Compare(b.State), strings.Compare(a.Name, b.Name))
+	})
+	slices.SortFunc(p.Healthy, func(a, b clusterRow) int { return strings.Compare(a.Name, b.Name) })
+	if len(p.Troubled) > 0 {
+		p.State = p.Troubled[0].State
+	}
+	p.Summary = fleetSummary(len(p.Troubled), len(views), query)
+	return p
+}
+
+func fleetSummary(troubled, all int, query string) string {
+	switch {
+	case all == 0 && query != "":
+		return "No cluster matches."
+	case all == 0:
+		return "No cluster is configured."
+	case troubled == 0 && all == 1:
+		return "The cluster is healthy."
+	case troubled == 0:
+		return fmt.Sprintf("All %d clusters are healthy.", all)
+	case troubled == 1:
+		return "1 of " + cluster.Count(all, "cluster") + " needs attention."
+	}
+	return fmt.Sprintf("%d of %d clusters need attention.", troubled, all)
+}
+
+// maxLabels is how many labels are offered as filters.
+const maxLabels = 12
+
+// commonLabels returns the labels that some of the clusters have, but not all.
+func commonLabels(views []fleet.View) []label {
+	count := map[label]int{}
+	for i := range views {
+		for name, value := range views[i].Labels {
+			count[label{name, value}]++
+		}
+	}
+	maps.DeleteFunc(count, func(_ label, n int) bool { return n == len(views) })
+	byName := func(a, b label) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Value, b.Value)) }
+	labels := slices.SortedFunc(maps.Keys(count), func(a, b label) int { return cmp.Or(count[b]-count[a], byName(a, b)) })
+	labels = labels[:min(len(labels), maxLabels)]
+	slices.SortFunc(labels, byName)
+	return labels
+}
+
+// matching returns the clusters that match a query: each of its words is part of
+// the name, or a label such as env=prod.
+func matching(views []fleet.View, query string) []fleet.View {
+	words := strings.Fields(strings.ToLower(query))
+	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return !matches(&v, word) })
+	})
+}
+
+func matches(v *fleet.View, word string) bool {
+	for name, value := range v.Labels {
+		if strings.ToLower(name+"="+value) == word {
+			return true
+		}
+	}
+	return strings.Contains(strings.ToLower(v.Verdict.Cluster), word)
+}

@@ -1,0 +1,198 @@
+package page
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+const (
+	// refreshInterval is how often a cluster is observed while a page shows it. If a
+	// connection to the cluster breaks, it is observed at once.
+	refreshInterval = 2 * time.Second
+	// roundWait is how long a page waits for a round before it shows the members
+	// that have not responded as failed. The round continues without the page.
+	roundWait = 3 * time.Second
+	// firstWait is how long a page waits for a round before it shows what is already
+	// certain: a refused connection is known at once, but the round takes two
+	// more seconds to find out what that means for the quorum.
+	firstWait = 250 * time.Millisecond
+)
+
+// live keeps open pages up to date: one round every 2 s for each cluster that is
+// on display, however many pages are open. If no page is open, it does nothing.
+type live struct {
+	fleet Fleet
+
+	mu            sync.Mutex // guards what follows
+	subscriptions map[string]*subscription
+	changed       chan struct{} // closed and replaced with each new View
+}
+
+// subscription is the state of one cluster on display.
+type subscription struct {
+	readers int
+	view    *fleet.View // nil before the first one, and after the cluster was removed
+	stop    context.CancelFunc
+	done    chan struct{}
+}
+
+func newLive(f Fleet) *live {
+	return &live{fleet: f, subscriptions: map[string]*subscription{}, changed: make(chan struct{})}
+}
+
+// subscribe observes the clusters with these names until unsubscribe is called. Unknown names
+// are ignored.
+func (l *live) subscribe(names []string) (unsubscribe func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, name := range names {
+		w := l.subscriptions[name]
+		if w == nil {
+			ctx, stop := context.WithCancel(context.Background())
+			w = &subscription{stop: stop, done: make(chan struct{})}
+			l.subscriptions[name] = w
+			// Rounds are spread over the interval. The last unsubscribe waits for refreshLoop to end.
+			go l.refreshLoop(ctx, name, w, refreshInterval*time.Duration(i)/time.Duration(len(names)))
+		}
+		w.readers++
+	}
+	return func() { l.unsubscribe(names) }
+}
+
+func (l *live) unsubscribe(names []string) {
+	var ended []*subscription
+	l.mu.Lock()
+	for _, name := range names {
+		w := l.subscriptions[name]
+		w.readers--
+		if w.readers == 0 {
+			delete(l.subscriptions, name)
+			w.stop()
+			ended = append(ended, w)
+		}
+	}
+	l.mu.Unlock()
+	for _, w := range ended {
+		<-w.done
+	}
+}
+
+// refreshLoop gets a new View every 2 s until ctx ends; the first one after start.
+func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, start time.Duration) {
+	defer close(w.done)
+	for wait := start; background.Sleep(ctx, wait) && ctx.Err() == nil; {
+		began := time.Now()
+		l.refresh(ctx, name, w)
+		pause, cancel := context.WithDeadline(ctx, began.Add(refreshInterval))
+		l.fleet.AwaitBreak(pause, name)
+		cancel()
+		wait = time.Until(began.Add(firstWait)) // a flapping member must not cause rounds without a pause
+	}
+}
+
+// refresh publishes the result of a round, or what is known once roundWait has run out.
+// If the round takes longer than firstWait, what is already certain is published first.
+func (l *live) refresh(ctx context.Context, name string, w *subscription) {
+	// No deadline: it would apply to the round, which others share.
+	roundCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer time.AfterFunc(roundWait, cancel).Stop()
+
+	result := make(chan *fleet.View, 1)
+	go func() { // Its result is awaited below
+		view, err := l.fleet.View(roundCtx, name)
+		if err != nil { // the cluster is no longer configured
+			result <- nil
+			return
+		}
+		result <- &view
+	}()
+
+	waiting := time.NewTicker(firstWait)
+	defer waiting.Stop()
+	for {
+		select {
+		case <-waiting.C:
+			if view, ok := l.fleet.SoFar(name); ok && view.Conclusive() {
+				waiting.Stop()
+				l.publish(w, &view)
+			}
+		case view := <-result:
+			if ctx.Err() == nil {
+				l.publish(w, view)
+			}
+			return
+		}
+	}
+}
+
+// publish shows a View; nil means that the cluster no longer exists.
+func (l *live) publish(w *subscription, view *fleet.View) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w.view = view
+	close(l.changed)
+	l.changed = make(chan struct{})
+}
+
+// views returns the newest Views of these clusters, if there are any, and a channel
+// that is closed when there is a newer one.
+func (l *live) views(names []string) ([]fleet.View, <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var views []fleet.View
+	for _, name := range names {
+		if w := l.subscriptions[name]; w != nil && w.view != nil {
+			views = append(views, *w.view)
+		}
+	}
+	return views, l.changed
+}
+
+// current returns a View for a page that is being opened: a new one if it is available
+// within firstWait, otherwise that of the last round.
+func (l *live) current(ctx context.Context, name string) (fleet.View, error) {
+	names := []string{name}
+	defer l.subscribe(names)()
+	ctx, cancel := context.WithTimeout(ctx, firstWait)
+	defer cancel()
+	for {
+		views, changed := l.views(names)
+		if len(views) > 0 {
+			return views[0], nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return l.last(name)
+		}
+	}
+}
+
+// last returns the View of a cluster's last round.
+func (l *live) last(name string) (fleet.View, error) {
+	if views := l.fillFromLatest([]string{name}, nil); len(views) > 0 {
+		return views[0], nil
+	}
+	return fleet.View{}, errNoCluster // it has just been removed
+}
+
+// fillFromLatest adds the Views of the last rounds for clusters without a newer one.
+func (l *live) fillFromLatest(names []string, views []fleet.View) []fleet.View {
+	byName := map[string]fleet.View{}
+	for _, v := range slices.Concat(l.fleet.Latest(), views) {
+		byName[v.Verdict.Cluster] = v
+	}
+	var all []fleet.View
+	for _, name := range names {
+		if v, ok := byName[name]; ok {
+			all = append(all, v)
+		}
+	}
+	return all
+}

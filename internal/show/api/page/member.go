@@ -1,0 +1,273 @@
+package page
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// memberPage is the content of a member's page, as text.
+type memberPage struct {
+	Cluster, ClusterPath string
+	memberRow
+	Summary string
+	Reasons []reason
+	Groups  []group
+	Calls   []call // client requests by method, most frequent first
+	Told    string // when the member's own metrics were read, or why not
+}
+
+// group is a list of values under one heading.
+type group struct {
+	Name  string
+	Facts []fact
+}
+
+// call counts the requests for one method since the member started, and its recent ones by
+// clients other than etcd-monitor.
+type call struct{ Method, Rate, Answered, Failed string }
+
+// shownCalls is how many methods are listed.
+const shownCalls = 10
+
+func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage {
+	p := memberPage{
+		Cluster: view.Verdict.Cluster, ClusterPath: url.PathEscape(view.Verdict.Cluster), memberRow: memberRowOf(m, view),
+		Told: "etcd-monitor does not read this member's own metrics.",
+	}
+	for _, r := range view.Health.Reasons {
+		if r.Member == m.Label {
+			p.Reasons = append(p.Reasons, reason{Severity: r.Severity, Text: r.Text, Runbook: runbookOf(r.Alert)})
+		}
+	}
+	p.Summary = memberSummary(&p.memberRow)
+
+	var d cluster.Digest
+	for i := range view.Digests {
+		if view.Digests[i].Member != m.Label {
+			continue
+		}
+		d = view.Digests[i].Digest
+		switch failure := view.Digests[i].Failure; {
+		case !d.At.IsZero():
+			p.Told = "The member's own metrics were read " + formatDuration(now.Sub(d.At)) + " ago."
+		case failure != "":
+			p.Told = "The member's own metrics cannot be read: " + failureTexts[failure] + "."
+		}
+	}
+
+	p.Groups = slices.DeleteFunc([]group{
+		identityGroup(view, m, d, now), databaseGroup(view, m, now), raftGroup(m, d), diskGroup(view, m, d),
+		processGroup(d), clientGroup(d, view.Usage[m.ID].Versions),
+		stallGroup(view, m, now), certificateGroup(view, m, now),
+	}, func(g group) bool { return len(g.Facts) == 0 })
+	p.Calls = callsOf(d, view.Usage[m.ID].Methods)
+	return p
+}
+
+func memberSummary(r *memberRow) string {
+	switch {
+	case r.Role == "leader" && r.State == cluster.Healthy:
+		return "Leads the cluster and serves requests."
+	case r.State == cluster.Healthy:
+		return strings.ToUpper(r.Role[:1]) + r.Role[1:] + ", " + r.Says + "."
+	}
+	return strings.ToUpper(r.Says[:1]) + r.Says[1:] + "."
+}
+
+func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now time.Time) group {
+	g := group{Name: "Identity", Facts: []fact{{Name: "Member ID", Value: m.ID.String()}, {Name: "Cluster ID", Value: m.ClusterID.String()}}}
+	if st := m.Status; st != nil {
+		g.add("Version", cluster.SafeLabel(st.Version), "")
+		if st.StorageVersion != "" {
+			g.add("Storage version", cluster.SafeLabel(st.StorageVersion), "")
+		}
+		if cluster.IsTrue(st.DowngradeEnabled) {
+			g.add("Downgrade", "allowed", "the cluster is prepared for a downgrade")
+		}
+	}
+
+	if start, known := d.Value(cluster.DigestStartTime).Get(); known {
+		at := time.Unix(int64(start), 0)
+		g.add("Running for", formatDuration(now.Sub(at)), "since "+formatTime(at, now))
+	}
+
+	for _, a := range view.Advertised {
+		if a.Member == m.Label {
+			note := ""
+			switch { // it was checked minutes ago
+			case !a.Reachable:
+				note = "not reachable from etcd-monitor"
+			case cluster.IsTrue(m.Up):
+				note = "reachable"
+			}
+			g.add("Advertised", cluster.SafeEndpoint(a.URL), note)
+		}
+	}
+	return g
+}
+
+func (g *group) add(name, value, note string) {
+	g.Facts = append(g.Facts, fact{Name: name, Value: value, Note: note})
+}
+
+func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
+	g := group{Name: "Database"}
+	size, known := m.DBSize().Get()
+	if !known {
+		return g
+	}
+	g.add("Size", cluster.Bytes(float64(size)), "")
+	if used, ok := m.Status.DBInUse.Get(); ok {
+		g.add("In use", cluster.Bytes(float64(used)), "defragmentation would free "+cluster.Bytes(float64(max(size-used, 0))))
+	}
+	switch q, ok := view.Quotas[m.ID]; {
+	case !ok:
+	case math.IsInf(q.Bytes, 1):
+		g.add("Quota", "none", "")
+	default:
+		g.add("Quota", cluster.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m, now))
+	}
+	if rev := m.Status.Revision; rev.OK {
+		g.add("Revision", formatNumber(rev), "")
+	}
+	return g
+}
+
+func raftGroup(m *cluster.Member, d cluster.Digest) group {
+	g := group{Name: "Raft"}
+	if m.Status != nil {
+		g.add("Term", formatCount(float64(m.Status.Term)), "")
+		g.add("Applied index", formatNumber(m.Status.Applied), "")
+		g.add("Raft lag", formatNumber(m.Lag), "entries")
+	}
+	g.value(d, "Proposals pending", cluster.DigestProposalsPending, "")
+	g.value(d, "Proposals failed", cluster.DigestProposalsFailed, "since it started")
+	g.value(d, "Slow applies", cluster.DigestSlowApplies, "since it started")
+	g.value(d, "Heartbeats sent late", cluster.DigestHeartbeatSendFailures, "since it started")
+	return g
+}
+
+// value adds a value of the digest, if the member reports it.
+func (g *group) value(d cluster.Digest, name, metric, note string) {
+	if v, known := d.Value(metric).Get(); known {
+		g.add(name, formatCount(v), note)
+	}
+}
+
+func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
+	g := group{Name: "Disk"}
+	if disk := view.Disks[m.ID]; disk.WALFsync.OK || disk.BackendCommit.OK {
+		g.add("WAL fsync", formatSeconds(disk.WALFsync), "p99 over the last minutes")
+		g.add("Backend commit", formatSeconds(disk.BackendCommit), "p99 over the last minutes")
+	}
+	if v, known := d.Value(cluster.DigestDefragInflight).Get(); known && v > 0 {
+		g.add("Defragmentation", "running", "blocks the member until it is done")
+	}
+	return g
+}
+
+func processGroup(d cluster.Digest) group {
+	g := group{Name: "Process"}
+	if v, known := d.Value(cluster.DigestResidentMemory).Get(); known {
+		g.add("Memory", cluster.Bytes(v), "resident")
+	}
+	if v, known := d.Value(cluster.DigestCPU).Get(); known {
+		g.add("CPU time", formatDuration(time.Duration(v*float64(time.Second))), "since it started")
+	}
+	open, openKnown := d.Value(cluster.DigestOpenFDs).Get()
+	if limit, known := d.Value(cluster.DigestMaxFDs).Get(); known && openKnown {
+		g.add("File descriptors", formatCount(open), "of "+formatCount(limit))
+	}
+	return g
+}
+
+func clientGroup(d cluster.Digest, versions []fleet.Rate) group {
+	g := group{Name: "Clients"}
+	for _, v := range versions {
+		g.add("Client version "+v.Name, diagnose.Frequency(v.PerSecond)+"/s", "requests")
+	}
+	g.value(d, "Watchers", cluster.DigestWatchers, "")
+	g.value(d, "Watch streams", cluster.DigestWatchStreams, "")
+	g.value(d, "Slow watchers", cluster.DigestSlowWatchers, "")
+	g.value(d, "Pending events", cluster.DigestPendingEvents, "")
+	g.value(d, "Keys", cluster.DigestKeys, "")
+
+	var ended []string
+	if n, known := d.Value(cluster.DigestLeasesRevoked).Get(); known {
+		ended = append(ended, formatCount(n)+" revoked")
+	}
+	if n, known := d.Value(cluster.DigestLeasesExpired).Get(); known {
+		ended = append(ended, formatCount(n)+" expired")
+	}
+	g.value(d, "Leases granted", cluster.DigestLeasesGranted, strings.Join(ended, ", "))
+	return g
+}
+
+// certificateGroup lists the certificates that the member's endpoints present.
+func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
+	g := group{Name: "Certificates"}
+	endpoints := map[string]bool{}
+	for _, a := range view.Advertised {
+		if a.Member == m.Label {
+			endpoints[a.URL] = true
+		}
+	}
+	for i := range view.Digests {
+		if view.Digests[i].Member == m.Label {
+			endpoints[view.Digests[i].Endpoint] = true
+		}
+	}
+	for _, l := range view.Verdict.List {
+		for _, u := range l.PeerURLs {
+			endpoints[u] = endpoints[u] || l.ID == m.ID
+		}
+	}
+
+	for _, c := range view.Certificates {
+		if endpoints[c.Endpoint] {
+			g.add(c.Subject, formatDuration(c.NotAfter.Sub(now)), "until "+c.NotAfter.UTC().Format("2 January 2006")+", "+c.Kind)
+		}
+	}
+	return g
+}
+
+// callsOf adds up the requests by method.
+func callsOf(d cluster.Digest, recent []fleet.Rate) []call {
+	type sum struct{ all, failed float64 }
+	sums := map[string]*sum{}
+	for _, v := range d.Values {
+		if v.Name != cluster.DigestGRPCRequests || len(v.Labels) != 3 {
+			continue
+		}
+		method := v.Labels[0][strings.LastIndexByte(v.Labels[0], '.')+1:] + "/" + v.Labels[1]
+		if sums[method] == nil {
+			sums[method] = &sum{}
+		}
+		sums[method].all += v.Value
+		if v.Labels[2] != "OK" {
+			sums[method].failed += v.Value
+		}
+	}
+
+	methods := slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
+		return cmp.Or(cmp.Compare(sums[b].all, sums[a].all), strings.Compare(a, b))
+	})
+	var calls []call
+	for _, m := range methods[:min(len(methods), shownCalls)] {
+		c := call{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
+		if i := slices.IndexFunc(recent, func(r fleet.Rate) bool { return r.Name == m }); i >= 0 {
+			c.Rate = diagnose.Frequency(recent[i].PerSecond)
+		}
+		calls = append(calls, c)
+	}
+	return calls
+}

@@ -1,0 +1,41 @@
+package page
+
+import (
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+type operationRow struct {
+	ops.Job
+
+	Clock, Gain      string
+	Planned, Running bool
+	States           []string // of the steps; "" before one begins
+}
+
+// shownOperations is how many operations are listed at most.
+const shownOperations = 5
+
+func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {
+	for _, job := range list[:min(len(list), shownOperations)] {
+		row := operationRow{Job: job, Clock: formatTime(job.Created, now), Running: job.State == ops.Running, States: make([]string, len(job.Plan.Steps))}
+		if job.State == ops.Planned {
+			row.Planned = job.Plan.Allowed()
+			if now.Sub(job.Created) > ops.MaxPlanAge {
+				row.State, row.Planned = "expired", false
+			}
+		}
+		if r := job.Result; r != nil {
+			for i := range min(len(r.Steps), len(row.States)) {
+				row.States[i] = r.Steps[i].State
+			}
+			if r.Gained > 0 {
+				row.Gain = cluster.Bytes(float64(r.Gained))
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

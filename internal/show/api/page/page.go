@@ -1,0 +1,362 @@
+// Package page serves the status page: all clusters, worst first; one cluster with
+// its problems and what to do about them; one member; the runbooks. Templates
+// render everything except the history charts. Updates arrive as server-sent
+// events, and a short script inserts them. Without scripts the page reloads itself.
+// The page is needed while etcd is in trouble, perhaps without internet access, so the
+// libraries it uses (idiomorph, uPlot) are files in this repository.
+//
+// It shows what is known before a round is over: a refused connection is known after a
+// millisecond, its effect on the quorum after two seconds. For a moment, that is less than
+// /metrics will show.
+//
+// States and problem descriptions come from cluster.Health; nothing is judged here.
+package page
+
+import (
+	"context"
+	"embed"
+	"encoding/json"
+	"errors"
+	"html/template"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// Fleet provides the state of the live clusters. *fleet.Fleet implements it.
+type Fleet interface {
+	Names() []string
+	Latest() []fleet.View
+	View(ctx context.Context, name string) (fleet.View, error)
+	SoFar(name string) (fleet.View, bool)
+	AwaitBreak(ctx context.Context, name string)
+	History(name string, since time.Time) ([]store.Point, error)
+}
+
+// Events provides events. *store.Events implements it.
+type Events interface {
+	List(store.EventFilter) (events []store.Event, more <-chan struct{})
+	Last() uint64
+}
+
+// Alerts provides the alerts that Alertmanager has sent to the webhook.
+// *alert.Receiver implements it.
+type Alerts interface {
+	Heard() bool
+	Firing() []alert.Alert
+}
+
+// Alertmanager returns alerts and silences. *alert.Alertmanager implements it.
+type Alertmanager interface {
+	Alerts() ([]alert.Active, error)
+	Silences() ([]alert.Silence, error)
+}
+
+// Options are the data sources and settings of the pages.
+type Options struct {
+	Fleet      Fleet
+	Events     Events
+	Logger     *slog.Logger
+	Version    string
+	Dashboards bool // /dashboards/ exists
+	Login      bool // users can log in at /login, and log out at /logout
+
+	Alerts       Alerts       // that Alertmanager has sent
+	Alertmanager Alertmanager // to query; nil for none
+
+	Archive    store.Archive                      // history that is no longer in memory; nil for none
+	Benchmarks func(cluster string) []jobs.Run    // the last ones, newest first
+	Operations func(cluster string) []ops.Job     // likewise
+	Remedies   func(cluster string) remedy.Report // of the remediation policies
+	Ctl        func(cluster string) string        // the start of a command line of ctl
+	// Metrics reports whether the user may read /metrics.
+	Metrics func(r *http.Request) bool
+	// MayChange reports whether the user may start and cancel benchmarks and operations.
+	MayChange func(r *http.Request, cluster string) bool
+}
+
+type pages struct {
+	Options
+	live   *live
+	alerts *alerts
+}
+
+//go:embed templates/*.tmpl
+var templateFiles embed.FS
+
+// templates are parsed on first use: a server that is only scraped does not need the memory.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
+})
+
+// policy lets a page load files from this server only.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// Routes calls get for each page and for the files that pages load. Paths are as in
+// http.ServeMux.
+func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
+	p := &pages{Options: o, live: newLive(o.Fleet), alerts: &alerts{received: o.Alerts, manager: o.Alertmanager}}
+	get("/{$}", p.fleetPage)
+	get("/clusters/{cluster}", p.clusterPage)
+	get("/clusters/{cluster}/history", p.history)
+	get("/clusters/{cluster}/members/{member}", p.memberPage)
+	get("/runbooks/{$}", p.runbooks)
+	get("/runbooks/{name}", p.runbook)
+	get("/static/{file}", serveAsset)
+	if o.Dashboards {
+		get("/dashboards/{$}", p.dashboards)
+	}
+	// Streams are not compressed.
+	get("/live", p.fleetStream)
+	get("/clusters/{cluster}/live", p.clusterStream)
+	get("/clusters/{cluster}/members/{member}/live", p.memberStream)
+}
+
+// frame is a whole page, around the part that is updated.
+type frame struct {
+	Root    string // relative path from this page to the root, which may have a prefix
+	Part    string // name of the template for the part that is updated
+	Title   string
+	Stream  string    // path below Root, with its query; "" for a static page
+	Seen    time.Time // start of the oldest observation that it shows; zero for none
+	Site    *Options
+	Metrics bool
+	User    string // the logged-in user; "" if unknown
+	Several bool   // there is more than one cluster
+	State   cluster.HealthState
+	Model   any
+	Body    template.HTML // the rendered Part
+}
+
+// sendPage sends a whole page.
+func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error {
+	if f.Seen.IsZero() {
+		f.Seen = time.Now()
+	}
+	f.Site, f.Metrics = &p.Options, p.Metrics(r)
+	if caller := httpserver.CallerOf(r.Context()); caller.Known {
+		f.User = caller.Name
+	}
+	f.Several = len(p.Fleet.Names()) > 1
+
+	body, err := render(f.Part, f)
+	if err != nil {
+		return err
+	}
+	f.Body = template.HTML(body) //nolint:gosec // html/template has escaped it
+	whole, err := render("frame", f)
+	if err != nil {
+		return err
+	}
+
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", policy)
+	w.Header().Set("Cache-Control", "no-cache")
+	return httpserver.Send(w, r, whole)
+}
+
+// renderPart renders a part without its frame, for an update.
+func renderPart(name, root string, model any) ([]byte, error) {
+	return render(name, frame{Root: root, Model: model})
+}
+
+// render executes a template. No text in the result can reorder the text around it.
+func render(name string, f frame) ([]byte, error) {
+	var b strings.Builder
+	err := templates().ExecuteTemplate(&b, name, f)
+	return []byte(textfile.Visible(b.String())), err
+}
+
+var errNoCluster = &httpserver.Error{Status: http.StatusNotFound, Message: "there is no cluster with this name"}
+
+// fleetPage shows all clusters, or those that match the parameter q. If there is
+// only one cluster, it shows the page of that cluster.
+func (p *pages) fleetPage(w http.ResponseWriter, r *http.Request) error {
+	if only := p.selectOnlyCluster(r); only {
+		return p.showCluster(w, r, "", "live")
+	}
+	query := r.URL.Query().Get("q")
+	views := matching(p.Fleet.Latest(), query)
+	var oldest time.Time
+	for i := range views {
+		if start := views[i].Verdict.Start; !start.IsZero() && (oldest.IsZero() || start.Before(oldest)) {
+			oldest = start
+		}
+	}
+	model := p.fleetModel(views, query)
+	return p.sendPage(w, r, frame{
+		Seen: oldest, Part: "fleet", Title: model.Summary, State: model.State, Model: model, Stream: "live?" + url.Values{"q": {query}}.Encode(),
+	})
+}
+
+func (p *pages) fleetModel(views []fleet.View, query string) fleetPage {
+	events, _ := p.Events.List(store.EventFilter{})
+	return fleetPageOf(views, events, query, time.Now())
+}
+
+// view returns the cluster in the path, as recent as is available at once.
+func (p *pages) view(r *http.Request) (fleet.View, error) {
+	name := r.PathValue("cluster")
+	if !slices.Contains(p.Fleet.Names(), name) {
+		return fleet.View{}, errNoCluster
+	}
+	return p.live.current(r.Context(), name)
+}
+
+// selectOnlyCluster reports whether there is only one cluster, and makes it that of the path.
+func (p *pages) selectOnlyCluster(r *http.Request) bool {
+	names := p.Fleet.Names()
+	if len(names) == 1 {
+		r.SetPathValue("cluster", names[0])
+	}
+	return len(names) == 1
+}
+
+func (p *pages) clusterPage(w http.ResponseWriter, r *http.Request) error {
+	return p.showCluster(w, r, "../", "clusters/"+url.PathEscape(r.PathValue("cluster"))+"/live")
+}
+
+// showCluster shows the cluster in the path. root and stream are as in frame, the stream
+// without its query.
+func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream string) error {
+	span, err := windowOf(r.URL.Query(), time.Now(), p.Archive != nil)
+	if err != nil {
+		return err
+	}
+	view, err := p.view(r)
+	if err != nil {
+		return err
+	}
+	model := p.clusterModel(r, &view, span)
+	return p.sendPage(w, r, frame{
+		Seen: view.Verdict.Start, Root: root, Part: "cluster", Title: model.Name + ": " + model.Summary, State: model.State, Model: model,
+		Stream: stream + "?" + span.Query,
+	})
+}
+
+func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clusterPage {
+	now, name := time.Now(), view.Verdict.Cluster
+	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}})
+	points, err := p.Fleet.History(name, now.Add(-trendLength))
+	if err != nil {
+		p.Logger.Warn("cannot read the history", "cluster", name, "err", err)
+	}
+	model := clusterPageOf(view, points, events, now)
+	model.Causes = causeRows(diagnose.CausesOf(view, p.Ctl), now)
+	model.Window = span
+	if span.Fixed {
+		events = slices.DeleteFunc(events, func(e store.Event) bool { return e.Time.Before(span.From) || e.Time.After(span.To) })
+	}
+	model.Events = eventRows(events, now)
+	model.Alerts = p.alerts.forCluster(name, now)
+	model.MayChange = p.MayChange(r, name)
+	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
+	model.Remedies = remediesOf(p.Remedies(name), now)
+	model.Operations = operationRows(p.Operations(name), now)
+	return model
+}
+
+func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
+	now := time.Now()
+	span, err := windowOf(r.URL.Query(), now, p.Archive != nil)
+	if err != nil {
+		return err
+	}
+
+	name := r.PathValue("cluster")
+	points, err := p.Fleet.History(name, span.From)
+	if errors.Is(err, fleet.ErrUnknownCluster) {
+		return errNoCluster
+	}
+	if err != nil {
+		return err
+	}
+
+	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}, Since: span.From})
+	points, events, partial := p.withArchived(r.Context(), name, span, points, events)
+	view, _ := p.live.last(name) // empty if the cluster has just been removed
+	charts := historyOf(&view, points, events, span.From, span.To)
+	charts.Partial = partial
+	columns, err := json.Marshal(charts)
+	if err != nil {
+		return err
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	return httpserver.Send(w, r, columns)
+}
+
+// withArchived adds history that is no longer in memory. If the archive fails, the charts
+// show only what is in memory, and partial is set.
+func (p *pages) withArchived(ctx context.Context, name string, span window, points []store.Point, events []store.Event) (_ []store.Point, _ []store.Event, partial bool) {
+	if p.Archive == nil || store.Reach(points, span.From) {
+		return points, events, false
+	}
+	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: chartPoints})
+	if err == nil {
+		points = append(store.PointsOf(past.Rows), past.Newer(points)...)
+	}
+	old := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Since: span.From, Before: span.To, Limit: chartEvents}
+	if len(events) > 0 {
+		old.Before, old.BeforeID = events[0].Time, strconv.FormatUint(events[0].ID, 10)
+	}
+	records, recordsErr := p.Archive.Records(ctx, old)
+	err = errors.Join(err, recordsErr)
+	if err != nil {
+		p.Logger.Warn("cannot read the history from the storage, charts show only what is in memory", "cluster", name, "err", err)
+	}
+	slices.Reverse(records)
+	return points, append(store.ValuesOf[store.Event](records), events...), past.Partial || err != nil
+}
+
+func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {
+	view, err := p.view(r)
+	if err != nil {
+		return err
+	}
+	m := memberOf(&view, r.PathValue("member"))
+	if m == nil {
+		return &httpserver.Error{Status: http.StatusNotFound, Message: "the cluster has no such member"}
+	}
+	model := memberPageOf(&view, m, time.Now())
+	return p.sendPage(w, r, frame{
+		Seen: view.Verdict.Start, Root: "../../../", Part: "member", Title: model.Name + ": " + model.Summary, State: model.State, Model: model,
+		Stream: "clusters/" + model.ClusterPath + "/members/" + model.Path + "/live",
+	})
+}
+
+func memberOf(view *fleet.View, label string) *cluster.Member {
+	for i := range view.Verdict.Members {
+		if view.Verdict.Members[i].Label == label {
+			return &view.Verdict.Members[i]
+		}
+	}
+	return nil
+}
+
+// dashboards lists the Grafana dashboards for download.
+func (p *pages) dashboards(w http.ResponseWriter, r *http.Request) error {
+	all, err := dashboards.All()
+	if err != nil {
+		return err
+	}
+	return p.sendPage(w, r, frame{Root: "../", Part: "dashboards", Title: "Dashboards for Grafana", Model: all})
+}

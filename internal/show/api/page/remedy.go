@@ -1,0 +1,78 @@
+package page
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
+)
+
+// shownOutcomes is how many of the last remedies the page shows.
+const shownOutcomes = 5
+
+// remedies is the state of remediation on a cluster.
+type remedies struct {
+	Proposed   []remedyRow
+	Last       []string // newest first
+	LeftBehind []ops.Holder
+	Unlock     string // the command that releases those locks
+	Unreadable error  // why the last remedies and the lock are unknown
+}
+
+func remediesOf(r remedy.Report, now time.Time) remedies {
+	shown := remedies{Proposed: remedyRows(r.Proposals, now), LeftBehind: r.LeftBehind, Unlock: r.Unlock, Unreadable: r.Record.Err}
+
+	// A failure of this process is missing in the cluster if it could not be recorded there.
+	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-shownOutcomes):])
+	for _, failure := range r.Failures {
+		if !slices.Contains(outcomes, failure) {
+			outcomes = append(outcomes, failure)
+		}
+	}
+	slices.SortStableFunc(outcomes, func(a, b remedy.Outcome) int { return b.Begun.Compare(a.Begun) })
+
+	for _, o := range outcomes {
+		shown.Last = append(shown.Last, outcomeText(&o, now))
+	}
+	return shown
+}
+
+func outcomeText(o *remedy.Outcome, now time.Time) string {
+	text := "Policy " + o.Policy + ", begun " + formatTime(o.Begun, now)
+	if o.Host != "" {
+		text += " on " + o.Host
+	}
+
+	switch o.Result {
+	case remedy.Running:
+		return text + ", is running."
+	case remedy.Helped:
+		return text + ", has helped."
+	}
+	return text + ", has failed: " + o.Failure
+}
+
+type remedyRow struct {
+	remedy.Proposal
+
+	Text, Lasting string
+	HeldUntil     string // "" if that is unknown
+	// Approval is the path below /api/v1/remedies/ at which a user can approve it, "" for none.
+	Approval string
+}
+
+func remedyRows(list []remedy.Proposal, now time.Time) []remedyRow {
+	rows := make([]remedyRow, len(list))
+	for i, p := range list {
+		rows[i] = remedyRow{Proposal: p, Text: p.Summary(), Lasting: "for " + formatDuration(now.Sub(p.Since)) + ", since " + formatTime(p.Since, now)}
+		if !p.Until.IsZero() {
+			rows[i].HeldUntil = formatTime(p.Until, now)
+		}
+		if p.Policy.Acts() && len(p.Held) == 0 {
+			rows[i].Approval = url.PathEscape(p.Policy.Name) + "?" + url.Values{"cluster": {p.Cluster}}.Encode()
+		}
+	}
+	return rows
+}

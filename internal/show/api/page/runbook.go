@@ -1,0 +1,89 @@
+package page
+
+import (
+	"bytes"
+	"html/template"
+	"net/http"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/parser"
+	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// runbookLinks turns links between the files into links between the pages.
+type runbookLinks struct{}
+
+// Transform implements parser.ASTTransformer.
+func (runbookLinks) Transform(doc *ast.Document, _ text.Reader, _ parser.Context) {
+	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if link, ok := n.(*ast.Link); ok && entering {
+			link.Destination = []byte(runbookLink(string(link.Destination)))
+		}
+		return ast.WalkContinue, nil
+	})
+}
+
+func runbookLink(to string) string {
+	file, heading, _ := strings.Cut(to, "#")
+	if heading != "" {
+		heading = "#" + heading
+	}
+	switch name, ours := strings.CutSuffix(file, ".md"); {
+	case strings.Contains(to, "://") || !ours:
+		return to
+	case strings.HasPrefix(name, "../"):
+		return docs.URL + strings.TrimPrefix(to, "../")
+	case name == "README":
+		return "./" + heading
+	default:
+		return name + heading
+	}
+}
+
+func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
+	name := strings.TrimSuffix(r.PathValue("name"), ".md")
+	page, err := docs.Runbook(name)
+	if err != nil {
+		return &httpserver.Error{Status: http.StatusNotFound, Message: "there is no runbook with this name; see /runbooks/ for a list"}
+	}
+	_, page, _ = bytes.Cut(page, []byte("\n")) // the title repeats the name
+	text, err := renderMarkdown(page)
+	if err != nil {
+		return err
+	}
+	return p.sendPage(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: text})
+}
+
+func (p *pages) runbooks(w http.ResponseWriter, r *http.Request) error {
+	commands, err := renderMarkdown(docs.RunbookCommands())
+	if err != nil {
+		return err
+	}
+	return p.sendPage(w, r, frame{Root: "../", Part: "runbooks", Title: "Runbooks", Model: runbookIndex{docs.Runbooks(), commands}})
+}
+
+// runbookIndex has the names of all runbooks, and the preparation for their commands.
+type runbookIndex struct {
+	Names    []string
+	Commands template.HTML
+}
+
+// renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
+func renderMarkdown(page []byte) (template.HTML, error) {
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
+		parser.WithAutoHeadingID(), parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
+	))
+	var html bytes.Buffer
+	if err := markdown.Convert(page, &html); err != nil {
+		return "", err
+	}
+	// Commands wider than the screen can be scrolled, with the keyboard too.
+	return template.HTML(strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`)), nil //nolint:gosec // the source is a bundled file
+}

@@ -1,0 +1,188 @@
+package page
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// topology is the picture of a cluster: its members, which of them can reach the
+// leader, and the round trips between them. Coordinates are in units of the SVG.
+type topology struct {
+	Width, Height int
+	Links         []link
+	Nodes         []node
+	Text          string // the same as text, for screen readers
+}
+
+// node is a member. Its position never changes.
+type node struct {
+	X, Y        int
+	Name, Short string
+	Note        string // its role or problem, unless it is an ordinary follower
+	NameY       int    // of the name; the note is below it
+	State       cluster.HealthState
+	Leader      bool
+	Down        bool // it does not respond, or has never started
+}
+
+// link is the connection from a member to the leader.
+type link struct {
+	X1, Y1, X2, Y2 int
+	Cut            bool
+	RoundTrip      string // "" if unknown
+	X, Y           int    // of the round trip's text
+}
+
+const (
+	topologyWidth, topologyHeight = 380, 230
+	longestName                   = 18
+)
+
+func topologyOf(view *fleet.View) topology {
+	v := &view.Verdict
+	members := slices.Clone(v.Members)
+	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.Label, b.Label) })
+
+	t := topology{Width: topologyWidth, Height: topologyHeight}
+	leader := -1
+	for i := range members {
+		m := &members[i]
+		x, y := position(i, len(members))
+		n := node{
+			X: x, Y: y, Name: m.Label, Short: shorten(m.Label), State: view.Health.Members[m.Label],
+			Leader: m.ID == v.Leader.Leader, Down: cluster.IsFalse(m.Up) || !m.Started,
+		}
+		n.Note = noteOf(m, n.Leader)
+		n.NameY = nameY(y, n.Note != "")
+		if n.Leader {
+			leader = i
+		}
+		t.Nodes = append(t.Nodes, n)
+	}
+
+	trips := roundTrips(view)
+	for i := range members {
+		if leader < 0 {
+			for j := range i { // without a leader, show which members cannot reach each other
+				if cluster.IsTrue(members[i].Partition) && cluster.IsTrue(members[j].Partition) {
+					t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[j], true, ""))
+				}
+			}
+			continue
+		}
+		m, to := &members[i], &members[leader]
+		if i == leader || !cluster.IsTrue(m.Up) || !m.Confirmed.OK && !m.Learner {
+			continue
+		}
+		trip := cmp.Or(trips[pair{to.ID, m.ID}], trips[pair{m.ID, to.ID}])
+		t.Links = append(t.Links, linkOf(t.Nodes[i], t.Nodes[leader], cluster.IsFalse(m.Confirmed) && !m.Learner, trip))
+	}
+
+	t.Text = inSentences(t.Nodes)
+	return t
+}
+
+// position returns the position of the i-th of n members on an ellipse, starting at the top.
+func position(i, n int) (x, y int) {
+	const top = -math.Pi / 2
+	angle := top + 2*math.Pi*float64(i)/float64(n)
+	rx, ry := 0.36*topologyWidth, 0.28*topologyHeight
+	switch n {
+	case 1:
+		rx, ry = 0, 0
+	case 2:
+		angle -= math.Pi / 2 // side by side
+	}
+	return topologyWidth/2 + int(math.Round(rx*math.Cos(angle))), topologyHeight/2 + int(math.Round(ry*math.Sin(angle)))
+}
+
+// nameY places names so that they do not cover links: above the members in the
+// upper half, and below the others.
+func nameY(y int, noted bool) int {
+	switch {
+	case y >= topologyHeight/2:
+		return y + 32
+	case noted:
+		return y - 36
+	}
+	return y - 21
+}
+
+func linkOf(from, to node, cut bool, trip string) link {
+	l := link{X1: from.X, Y1: from.Y, X2: to.X, Y2: to.Y, Cut: cut, X: (from.X + to.X) / 2, Y: (from.Y + to.Y) / 2}
+	if !cut {
+		l.RoundTrip = trip
+	}
+	return l
+}
+
+func noteOf(m *cluster.Member, leader bool) string {
+	switch {
+	case !m.Started:
+		return "never started"
+	case cluster.IsFalse(m.Up):
+		return "no answer"
+	case cluster.IsTrue(m.Partition):
+		return "cut off"
+	case leader:
+		return "leader"
+	case m.Learner:
+		return "learner"
+	case cluster.IsFalse(m.HasLeader):
+		return "sees no leader"
+	case !m.Up.OK:
+		return "unknown"
+	}
+	return ""
+}
+
+func shorten(name string) string {
+	if r := []rune(name); len(r) > longestName {
+		return string(r[:longestName-1]) + "…"
+	}
+	return name
+}
+
+// pair is the connection from one member to another.
+type pair struct{ from, to cluster.ID }
+
+// roundTrips returns the mean round trips between members, as they have measured
+// them since they started.
+func roundTrips(view *fleet.View) map[pair]string {
+	trips := map[pair]string{}
+	ids := map[string]cluster.ID{}
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		ids[m.Label], ids[m.ID.String()] = m.ID, m.ID
+	}
+	for i := range view.Digests {
+		d := &view.Digests[i]
+		for _, h := range d.Histograms {
+			if h.Name == cluster.DigestPeerRoundTrip && len(h.Labels) == 1 && h.Count > 0 {
+				trips[pair{ids[d.Member], ids[h.Labels[0]]}] = formatSeconds(cluster.Known(h.Sum / float64(h.Count)))
+			}
+		}
+	}
+	return trips
+}
+
+func inSentences(nodes []node) string {
+	var notes []string
+	by := map[string][]string{}
+	for _, n := range nodes {
+		if _, ok := by[n.Note]; !ok {
+			notes = append(notes, n.Note)
+		}
+		by[n.Note] = append(by[n.Note], n.Name)
+	}
+	var text []string
+	for _, note := range notes {
+		text = append(text, joinWords(by[note])+": "+cmp.Or(note, "follower")+".")
+	}
+	return strings.Join(text, " ")
+}

@@ -1,0 +1,68 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/version"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
+)
+
+// pages returns the routes for browsers: the status page, dashboards and the login.
+func (a *api) pages() (table []route) {
+	add := func(pattern string, needs permission, h http.Handler) {
+		table = append(table, route{pattern: pattern, permission: needs, handler: h, page: true})
+	}
+
+	o := page.Options{
+		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager,
+		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Ctl: a.Ctl,
+		MayChange: func(r *http.Request, cluster string) bool { return a.mayChangeCluster(rightsOf(r), cluster) == nil },
+		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).readsAll },
+		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
+	}
+
+	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {
+		if strings.HasSuffix(path, "/live") {
+			serve = a.limitedUpdates(serve)
+		}
+		add("GET "+path, permRead, httpserver.Handler(a.Logger, serve))
+	})
+
+	if a.Dashboards {
+		add("GET /dashboards/{file}", permRead, http.HandlerFunc(a.dashboard))
+	}
+	if a.Login != nil {
+		add("GET "+httpserver.LoginPath, permNone, httpserver.Handler(a.Logger, a.Login.Begin))
+		add("GET "+httpserver.CallbackPath, permNone, httpserver.Handler(a.Logger, a.Login.Callback))
+		add("POST "+httpserver.LogoutPath, permNone, httpserver.Handler(a.Logger, a.Login.End))
+	}
+	return table
+}
+
+// limitedUpdates serves the stream that updates a page, if there is a slot for it.
+func (a *api) limitedUpdates(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		leave, err := a.updates.admitStream(w, r)
+		if err != nil {
+			return err
+		}
+		defer leave()
+		return serve(w, r)
+	}
+}
+
+// benchmarksOf returns the runs of a cluster for its page, newest first.
+func (a *api) benchmarksOf(cluster string) []jobs.Run {
+	return slices.DeleteFunc(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.Cluster != cluster })
+}
+
+// operationsOf returns the operations of a cluster for its page, newest first.
+func (a *api) operationsOf(cluster string) []ops.Job {
+	return slices.DeleteFunc(a.Operations.List(), func(j ops.Job) bool { return j.Cluster != cluster })
+}

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"net/http"
+	"net/http/pprof"
+	"strconv"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// profiles returns the routes of Go's profiler, if it is enabled. Its handlers extend the write
+// timeout of the server by the duration of the profile.
+func (a *api) profiles() []route {
+	if !a.Settings.Pprof {
+		return nil
+	}
+
+	profile := func(path string, h http.HandlerFunc) route {
+		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, page: true, handler: checkSeconds(httpserver.UntilShutdown(h))}
+	}
+	return []route{
+		profile("", pprof.Index), // It also serves the named profiles, such as heap and goroutine.
+		profile("profile", pprof.Profile),
+		profile("trace", pprof.Trace),
+		profile("symbol", pprof.Symbol),
+		profile("cmdline", noCommandLine),
+	}
+}
+
+// noCommandLine replaces pprof.Cmdline, to which the index links.
+func noCommandLine(w http.ResponseWriter, _ *http.Request) {
+	http.Error(w, "The command line is not served, because flags may contain secrets.", http.StatusNotFound)
+}
+
+// checkSeconds rejects an invalid duration, which package pprof would replace with its default.
+func checkSeconds(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		seconds, err := strconv.ParseInt(query.Get("seconds"), 10, 32)
+		if query.Has("seconds") && (err != nil || seconds <= 0) {
+			http.Error(w, "The parameter seconds must be a positive whole number.", http.StatusBadRequest)
+			return
+		}
+
+		next.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,73 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// parameter returns the value of a parameter that must be given exactly once.
+func parameter(q url.Values, name string) (string, error) {
+	switch v := q[name]; len(v) {
+	case 0:
+		return "", fmt.Errorf("parameter %s is missing", name)
+	case 1:
+		return v[0], nil
+	default:
+		return "", fmt.Errorf("parameter %s is given %d times", name, len(v))
+	}
+}
+
+// probe serves the metrics of one cluster, named by target or cluster, like a
+// multi-target exporter. The name must be a configured one; etcd-monitor never
+// connects to an address from the URL.
+func (a *api) probe(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	name, err := parameter(q, "target")
+	if len(q["cluster"]) > 0 {
+		if len(q["target"]) > 0 {
+			http.Error(w, "parameters target and cluster mean the same: use only one of them", http.StatusBadRequest)
+			return
+		}
+		name, err = parameter(q, "cluster")
+	}
+	switch {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	case !slices.Contains(a.Fleet.Names(), name):
+		a.unknownCluster(w)
+	default:
+		a.metricsOf(name).ServeHTTP(w, r)
+	}
+}
+
+// metricsOf returns the handler for the metrics of one cluster. Concurrent scrapes of it
+// share an observation. Handlers are kept for every name that was ever configured.
+func (a *api) metricsOf(name string) http.Handler {
+	if h, ok := a.probes.Load(name); ok {
+		return h.(http.Handler)
+	}
+	h, _ := a.probes.LoadOrStore(name, a.Exporter.Handler(collector.HandlerOptions{
+		Source: func(ctx context.Context) []fleet.View {
+			v, err := a.Fleet.View(ctx, name)
+			if err != nil {
+				return nil // it has just been removed from the configuration
+			}
+			return []fleet.View{v}
+		},
+		Target: name, Cap: a.ScrapeCap, Logger: a.Logger,
+	}))
+	return h.(http.Handler)
+}
+
+// unknownCluster does not repeat the requested name, which is untrusted input.
+func (a *api) unknownCluster(w http.ResponseWriter) {
+	names := slices.Sorted(slices.Values(a.Fleet.Names()))
+	http.Error(w, "there is no cluster with this name; configured clusters: "+strings.Join(names, ", "), http.StatusNotFound)
+}

@@ -1,0 +1,114 @@
+package api
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// problem is an error with a code and details for programs.
+type problem struct {
+	answer  httpserver.Error
+	code    string // stable, in snake_case; "" for the default code of the status
+	details map[string]any
+}
+
+// Error implements error.
+func (p *problem) Error() string { return p.answer.Error() }
+
+// Unwrap returns the error with the status of the response.
+func (p *problem) Unwrap() error { return &p.answer }
+
+func refuse(status int, code, format string, args ...any) *problem {
+	return &problem{answer: httpserver.Error{Status: status, Message: fmt.Sprintf(format, args...)}, code: code}
+}
+
+func (p *problem) with(name string, value any) *problem {
+	p.details = map[string]any{name: value}
+	return p
+}
+
+func (p *problem) after(d time.Duration) *problem {
+	p.answer.RetryAfter = d
+	return p
+}
+
+// because adds the cause, which is only logged.
+func (p *problem) because(err error) *problem {
+	p.answer.Err = err
+	return p
+}
+
+// codes has the default code for each status.
+var codes = map[int]string{
+	http.StatusBadRequest:            "invalid_request",
+	http.StatusUnauthorized:          "unauthenticated",
+	http.StatusForbidden:             "forbidden",
+	http.StatusNotFound:              "not_found",
+	http.StatusMethodNotAllowed:      "method_not_allowed",
+	http.StatusRequestEntityTooLarge: "body_too_large",
+	http.StatusUnsupportedMediaType:  "unsupported_media_type",
+	http.StatusMisdirectedRequest:    "unknown_host",
+	http.StatusTooManyRequests:       "rate_limited",
+	http.StatusBadGateway:            "upstream_error",
+	http.StatusServiceUnavailable:    "overloaded",
+	http.StatusGatewayTimeout:        "timeout",
+}
+
+// envelope is the body of an error response.
+type envelope struct {
+	Error     string         `json:"error"`
+	Code      string         `json:"code"`
+	Details   map[string]any `json:"details,omitempty"`
+	RequestID string         `json:"request_id"`
+	Timestamp time.Time      `json:"timestamp"`
+}
+
+// sendProblem sends an error in the format of the API.
+func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, err error) {
+	auditRecordOf(r).Reason = e.Message
+	v := envelope{
+		Error: cmp.Or(e.Message, http.StatusText(e.Status)), Code: cmp.Or(codes[e.Status], "internal"),
+		RequestID: w.Header().Get(requestIDHeader), Timestamp: timeOf(time.Now()),
+	}
+	if p, ok := errors.AsType[*problem](err); ok {
+		v.Code, v.Details = cmp.Or(p.code, v.Code), p.details
+	}
+	body, err := json.Marshal(v)
+	if err != nil {
+		body = []byte(`{"error":"the error cannot be encoded"}`) // details have only strings and lists of strings
+	}
+	h := w.Header()
+	e.SetHeader(h)
+	for _, ofOtherBody := range []string{"ETag", "Content-Encoding", "Content-Length"} {
+		h.Del(ofOtherBody)
+	}
+	h.Set("Content-Type", "application/json")
+	h.Set("Cache-Control", "no-store")
+	w.WriteHeader(e.Status)
+	_, _ = w.Write(append(body, '\n'))
+}
+
+// notFound handles unknown paths of the API.
+func notFound(http.ResponseWriter, *http.Request) error {
+	return refuse(http.StatusNotFound, "", "unknown path; see /api/v1/openapi.yaml for a list")
+}
+
+// notAllowed handles the methods that a path does not support.
+func notAllowed(methods []string) func(http.ResponseWriter, *http.Request) error {
+	allow := strings.Join(methods, ", ")
+	return func(w http.ResponseWriter, r *http.Request) error {
+		w.Header().Set("Allow", allow)
+		if r.Method == http.MethodOptions {
+			w.WriteHeader(http.StatusNoContent)
+			return nil
+		}
+		return refuse(http.StatusMethodNotAllowed, "", "this path supports only %s", allow)
+	}
+}

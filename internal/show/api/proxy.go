@@ -1,0 +1,84 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"strconv"
+
+	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// maxProxied is the maximum number of members whose metrics are read concurrently for
+// /proxy.
+const maxProxied = 16
+
+// proxy forwards the metrics of a member. It uses the credentials of etcd-monitor, so
+// Prometheus needs no credentials for etcd. Member and cluster must be known;
+// etcd-monitor never connects to an address from the URL.
+func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	name, err := parameter(q, "cluster")
+	id, idErr := parameter(q, "member")
+	err = errors.Join(err, idErr)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	member, err := strconv.ParseUint(id, 16, 64)
+	if err != nil {
+		http.Error(w, "parameter member is not a hexadecimal member ID", http.StatusBadRequest)
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(r.Context(), collector.ScrapeTime(r.Header, a.ScrapeCap()))
+	defer cancel()
+	body, err := a.memberMetrics(r.WithContext(ctx), name, cluster.ID(member))
+	switch {
+	case errors.Is(err, fleet.ErrUnknownCluster):
+		a.unknownCluster(w)
+	case errors.Is(err, fleet.ErrUnknownMember):
+		http.Error(w, err.Error(), http.StatusNotFound)
+	case errors.Is(err, errBusy):
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	case err != nil:
+		a.Logger.Debug("member's metrics", "cluster", name, "member_id", id, "err", err)
+		http.Error(w, "cannot read the metrics of the member", proxyStatus(err))
+	default:
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+		body.Send(w)
+	}
+}
+
+var errBusy = errors.New("too many concurrent requests for metrics of members")
+
+// memberMetrics reads the metrics of a member, up to a maximum size, as soon as a slot is
+// free. A slow client does not occupy the slot.
+func (a *api) memberMetrics(r *http.Request, name string, member cluster.ID) (*httpserver.Body, error) {
+	select {
+	case a.proxied <- struct{}{}:
+		defer func() { <-a.proxied }()
+	case <-r.Context().Done():
+		return nil, errBusy
+	}
+	metrics, err := a.Fleet.MemberMetrics(r.Context(), name, member)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = metrics.Close() }()
+	return httpserver.ReadBody(r, metrics)
+}
+
+// proxyStatus returns 504 for a timeout, otherwise 502.
+func proxyStatus(err error) int {
+	var netErr net.Error
+	if errors.Is(err, context.DeadlineExceeded) || errors.As(err, &netErr) && netErr.Timeout() {
+		return http.StatusGatewayTimeout
+	}
+	return http.StatusBadGateway
+}

@@ -1,0 +1,291 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// maxObservationAge is the maximum age of the observation in a response.
+const maxObservationAge = time.Second
+
+// maxBody is the maximum size of the body of a request, in bytes.
+const maxBody = 64 << 10
+
+// apiRequest is a request to the API. Its methods parse the parameters, and remember the
+// first invalid one. Handlers that change something must call check before they do.
+type apiRequest struct {
+	*http.Request
+	api        *api
+	params     url.Values
+	read       map[string]bool
+	err        *problem
+	observedAt time.Time // start of the oldest observation in the response; zero for none
+}
+
+func (a *api) newRequest(r *http.Request) *apiRequest {
+	return &apiRequest{Request: r, api: a, params: r.URL.Query(), read: map[string]bool{}}
+}
+
+func (q *apiRequest) invalid(name, format string, args ...any) {
+	if q.err == nil {
+		q.err = refuse(http.StatusBadRequest, "invalid_parameter", "parameter "+name+" "+format, args...).with("param", name)
+	}
+}
+
+// check returns the first error in the parameters. Unknown parameters are errors,
+// because the response would not be what the caller expects.
+func (q *apiRequest) check() error {
+	if q.err != nil {
+		return q.err
+	}
+	for _, name := range slices.Sorted(maps.Keys(q.params)) {
+		if !q.read[name] {
+			return refuse(http.StatusBadRequest, "invalid_parameter", "this path does not support one of the parameters").with("param", truncate(name))
+		}
+	}
+	return nil
+}
+
+// truncate shortens remote input for use in messages.
+func truncate(s string) string { return strings.ToValidUTF8(s[:min(len(s), 64)], "\uFFFD") }
+
+// stringParam returns a parameter that may be given once; "" if it is missing.
+func (q *apiRequest) stringParam(name string) string {
+	q.read[name] = true
+	if n := len(q.params[name]); n > 1 {
+		q.invalid(name, "is given %d times", n)
+	}
+	return q.params.Get(name)
+}
+
+// listParam returns the values of a parameter that may be repeated, or be a comma-separated
+// list. If allowed is not empty, other values are errors.
+func (q *apiRequest) listParam(name string, allowed ...string) []string {
+	q.read[name] = true
+	list := strings.FieldsFunc(strings.Join(q.params[name], ","), func(r rune) bool { return r == ',' })
+	if len(list) > 100 {
+		q.invalid(name, "has more than 100 values")
+		return nil
+	}
+	if slices.ContainsFunc(list, func(w string) bool { return !selects(allowed, w) }) {
+		q.invalid(name, "must be one of %s", strings.Join(allowed, ", "))
+	}
+	return list
+}
+
+// selects reports whether a filter contains a value. An empty filter selects all.
+func selects(filter []string, v string) bool { return len(filter) == 0 || slices.Contains(filter, v) }
+
+// enumParam returns a parameter with one of the allowed values; the first is the default.
+func (q *apiRequest) enumParam(name string, allowed ...string) string {
+	v := cmp.Or(q.stringParam(name), allowed[0])
+	if !slices.Contains(allowed, v) {
+		q.invalid(name, "must be one of %s", strings.Join(allowed, ", "))
+	}
+	return v
+}
+
+// intParam returns a positive integer, limited to limit.
+func (q *apiRequest) intParam(name string, def, limit int) int {
+	v := q.stringParam(name)
+	if v == "" {
+		return def
+	}
+	n, err := strconv.ParseUint(v, 10, 64)
+	if err != nil && !errors.Is(err, strconv.ErrRange) || n == 0 {
+		q.invalid(name, "must be a positive integer")
+	}
+	return int(min(n, uint64(limit)))
+}
+
+func (q *apiRequest) boolParam(name string) bool { return q.enumParam(name, "false", "true") == "true" }
+
+// durationParam returns a duration such as 90s or 1h30m.
+func (q *apiRequest) durationParam(name string, def time.Duration) time.Duration {
+	v := q.stringParam(name)
+	if v == "" {
+		return def
+	}
+	d, err := time.ParseDuration(v)
+	if err != nil || d <= 0 || d > 10*366*24*time.Hour {
+		q.invalid(name, "must be a duration such as 90s or 1h30m")
+	}
+	return d
+}
+
+// timeParam returns a time in RFC 3339 or Unix seconds; zero if it is missing.
+func (q *apiRequest) timeParam(name string) time.Time {
+	v := q.stringParam(name)
+	if v == "" {
+		return time.Time{}
+	}
+	if t, err := time.Parse(time.RFC3339, v); err == nil {
+		return t
+	}
+	seconds, err := strconv.ParseFloat(v, 64)
+	if err != nil || !(seconds >= 0 && seconds < 1e11) { // also false for NaN
+		q.invalid(name, "must be a time such as 2026-01-31T12:00:00Z or 1769860800")
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(seconds * 1000))
+}
+
+// cluster returns the name of the requested cluster: from the path, from the parameter,
+// or the default.
+func (q *apiRequest) cluster() string {
+	if name := q.PathValue("cluster"); name != "" {
+		return name
+	}
+	return cmp.Or(q.stringParam("cluster"), q.api.DefaultCluster())
+}
+
+// clusters returns the clusters in the path or in the parameter, none for all. Each must exist:
+// an empty response would look as if all were well.
+func (q *apiRequest) clusters() []string {
+	names, configured := q.listParam("cluster"), q.api.Fleet.Names()
+	if name := q.PathValue("cluster"); name != "" {
+		names = []string{name}
+	}
+	if q.err == nil && slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(configured, name) }) {
+		q.err = q.noCluster()
+	}
+	return names
+}
+
+// view returns the requested cluster.
+func (q *apiRequest) view() (fleet.View, error) {
+	return q.useView(q.api.Fleet.RecentView(q.Context(), q.cluster(), maxObservationAge))
+}
+
+// withView returns a handler that needs the requested cluster. It must read no parameters, which
+// would be unknown if there is no such cluster.
+func withView(f func(*apiRequest, *fleet.View) (any, error)) func(*apiRequest) (any, error) {
+	return func(q *apiRequest) (any, error) {
+		view, err := q.view()
+		if err != nil {
+			return nil, err
+		}
+		return f(q, &view)
+	}
+}
+
+// freshView returns the requested cluster, from an observation that begins after the call.
+func (q *apiRequest) freshView() (fleet.View, error) {
+	view, err := q.useView(q.api.Fleet.View(q.Context(), q.cluster()))
+	q.observedAt = time.Time{} // keeps the response out of the cache: the next caller needs a new one, too
+	return view, err
+}
+
+// useView prepares the result of an observation for the response.
+func (q *apiRequest) useView(v fleet.View, err error) (fleet.View, error) {
+	if err != nil {
+		return v, q.mapError(err)
+	}
+	if v.Verdict.Start.IsZero() {
+		return v, refuse(http.StatusServiceUnavailable, "not_ready", "the cluster has not been observed yet").after(time.Second)
+	}
+	q.noteObservation(v)
+	return v, nil
+}
+
+// noteObservation records that the response contains this View.
+func (q *apiRequest) noteObservation(v fleet.View) {
+	if q.observedAt.IsZero() || v.Verdict.Start.Before(q.observedAt) {
+		q.observedAt = v.Verdict.Start
+	}
+}
+
+// mapError converts an error of the fleet into one of the API.
+func (q *apiRequest) mapError(err error) error {
+	if errors.Is(err, fleet.ErrUnknownCluster) {
+		return q.noCluster()
+	}
+	return err
+}
+
+// noCluster does not repeat the requested name, which is untrusted input.
+func (q *apiRequest) noCluster() *problem {
+	return refuse(http.StatusNotFound, "unknown_cluster", "there is no cluster with this name").with("clusters", q.api.Fleet.Names())
+}
+
+// parseBody reads the body of a request about a cluster, whose name is one of its fields. If that is
+// empty, it is set as for other requests.
+func (q *apiRequest) parseBody(w http.ResponseWriter, body any, name *string) error {
+	if err := readJSON(w, q.Request, body); err != nil {
+		return err
+	}
+	if *name == "" {
+		*name = q.cluster()
+	}
+	return q.check()
+}
+
+// readJSON parses a body strictly: a single object without unknown or duplicate keys.
+func readJSON(w http.ResponseWriter, r *http.Request, into any) error {
+	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" || r.Header.Get("Content-Encoding") != "" {
+		return refuse(http.StatusUnsupportedMediaType, "", "the body must be uncompressed application/json")
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	if err != nil {
+		if _, large := errors.AsType[*http.MaxBytesError](err); large {
+			return refuse(http.StatusRequestEntityTooLarge, "", "the body is larger than 64 KiB")
+		}
+		return refuse(http.StatusBadRequest, "", "the body is incomplete")
+	}
+	if err := strictJSON(body, into); err != nil {
+		return refuse(http.StatusBadRequest, "invalid_body", "%s", err)
+	}
+	return nil
+}
+
+// strictJSON decodes one object without unknown or duplicate keys. encoding/json would
+// use the last duplicate, but a proxy may have checked the first.
+func strictJSON(body []byte, into any) error {
+	d := json.NewDecoder(bytes.NewReader(body))
+	if t, err := d.Token(); err != nil || t != json.Delim('{') {
+		return errors.New("the body must be one JSON object")
+	}
+
+	seen := map[string]bool{}
+	for d.More() {
+		key, err := d.Token()
+		if err != nil {
+			return errors.New("the body is not valid JSON")
+		}
+		name, _ := key.(string) // a key is always a string
+		// encoding/json ignores case, and takes ſ for s, too.
+		name = strings.ToLower(strings.ToUpper(name))
+		if seen[name] {
+			return fmt.Errorf("duplicate key %q", truncate(name))
+		}
+		seen[name] = true
+		var value json.RawMessage
+		if err := d.Decode(&value); err != nil {
+			return errors.New("the body is not valid JSON")
+		}
+	}
+
+	d = json.NewDecoder(bytes.NewReader(body))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		return fmt.Errorf("the body: %w", err)
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return errors.New("unexpected data after the JSON object")
+	}
+	return nil
+}

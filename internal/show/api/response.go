@@ -1,0 +1,230 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"hash/maphash"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+)
+
+// content is the content of a response. Handlers return it for what is not JSON.
+type content struct {
+	contentType string
+	body        []byte
+	partial     bool // as in historyResponse, but sent as a header
+}
+
+// cachedHandler serves the result of f. Responses made from Views are cached for as long as the
+// Views are, because most clients send the same requests.
+func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
+	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
+		key := r.URL.Path + "?" + r.URL.RawQuery
+		if e, ok := a.cache.get(key); ok {
+			e.write(w, r)
+			return nil
+		}
+
+		ctx, cancel := context.WithTimeout(r.Context(), a.Settings.Timeout)
+		defer cancel()
+		q := a.newRequest(r.WithContext(ctx))
+		v, err := f(q)
+		if err := cmp.Or(q.check(), err); err != nil {
+			return err
+		}
+
+		e, err := encode(v)
+		if err != nil {
+			return err
+		}
+
+		if !q.observedAt.IsZero() {
+			a.cache.put(key, e, q.observedAt)
+		}
+		e.write(w, r)
+		return nil
+	})
+}
+
+// jsonErrors serves f. Errors are sent in the format of the API.
+func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.Handler {
+	return httpserver.HandlerWithFormat(a.Logger, f, sendProblem)
+}
+
+// encodedResponse is a response body with its headers.
+type encodedResponse struct {
+	content
+	etag    string
+	expires time.Time // after that, it must not be reused
+}
+
+var tagSeed = maphash.MakeSeed()
+
+func encode(v any) (*encodedResponse, error) {
+	t, ok := v.(content)
+	if !ok {
+		body, err := json.Marshal(v)
+		if err != nil {
+			return nil, fmt.Errorf("encode the response: %w", err)
+		}
+		t = content{contentType: "application/json", body: append(body, '\n')}
+	}
+	// A weak tag, because the same response may be sent compressed.
+	return &encodedResponse{content: t, etag: fmt.Sprintf(`W/"%016x"`, maphash.Bytes(tagSeed, t.body))}, nil
+}
+
+// minCompressSize is the minimum size of a response that is compressed, in bytes.
+const minCompressSize = 16 << 10
+
+func (e *encodedResponse) write(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("ETag", e.etag)
+	h.Set("Cache-Control", "no-cache") // clients may cache it, but must revalidate it each time
+
+	if e.partial {
+		h.Set("Etcd-Monitor-Partial", "true")
+	}
+	if etagMatches(r.Header.Get("If-None-Match"), e.etag) {
+		w.WriteHeader(http.StatusNotModified)
+		return
+	}
+
+	h.Set("Content-Type", e.contentType)
+	if len(e.body) >= minCompressSize { // for HEAD too, which has the Content-Length of GET
+		_ = httpserver.Send(w, r, e.body) // compressing in memory cannot fail
+		return
+	}
+	h.Set("Content-Length", strconv.Itoa(len(e.body)))
+	_, _ = w.Write(e.body)
+}
+
+// etagMatches reports whether a list of tags contains this one.
+func etagMatches(list, tag string) bool {
+	for t := range strings.SplitSeq(list, ",") {
+		if t = strings.TrimSpace(t); t == "*" || strings.TrimPrefix(t, "W/") == strings.TrimPrefix(tag, "W/") {
+			return true
+		}
+	}
+	return false
+}
+
+const (
+	// These three limits bound the cache, because clients can vary
+	// their requests without limit.
+	maxCacheEntries = 256
+	maxCachedBody   = 64 << 10
+	maxCacheKey     = 256
+	// minCacheTime is the minimum time in the cache. Without a quorum, rounds take seconds,
+	// and responses would otherwise be outdated at once.
+	minCacheTime = 100 * time.Millisecond
+)
+
+// responseCache is a cache of responses.
+type responseCache struct {
+	mu      sync.RWMutex // guards what follows
+	entries map[string]*encodedResponse
+}
+
+func (a *responseCache) get(key string) (*encodedResponse, bool) {
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	e, ok := a.entries[key]
+	return e, ok && time.Now().Before(e.expires)
+}
+
+func (a *responseCache) put(key string, e *encodedResponse, seen time.Time) {
+	if len(key) > maxCacheKey || len(e.body) > maxCachedBody {
+		return
+	}
+	e.expires = seen.Add(maxObservationAge)
+	if soon := time.Now().Add(minCacheTime); e.expires.Before(soon) {
+		e.expires = soon
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.entries == nil || len(a.entries) >= maxCacheEntries {
+		a.entries = map[string]*encodedResponse{}
+	}
+	a.entries[key] = e
+}
+
+// reset empties the cache, because the configuration has changed.
+func (a *responseCache) reset() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.entries = nil
+}
+
+// unknownField says why a field of a response is null.
+type unknownField struct {
+	Field  string `json:"field"`
+	Reason string `json:"reason"`
+}
+
+// unknownFields lists the fields of one object that are null because their value is unknown.
+// It must not be nil, so that it is encoded as an empty list and not as null.
+type unknownFields []unknownField
+
+func (g *unknownFields) add(field, reason string) { *g = append(*g, unknownField{field, reason}) }
+
+// nullable returns the value of a field, or records why it is unknown.
+func nullable[T any](g *unknownFields, field string, o cluster.Opt[T], reason string) *T {
+	if !o.OK {
+		g.add(field, reason)
+	}
+	return o.Ptr()
+}
+
+// first returns the first element of a list, if it has one.
+func first[T any](list []T) cluster.Opt[T] {
+	if len(list) == 0 {
+		return cluster.Opt[T]{}
+	}
+	return cluster.Known(list[0])
+}
+
+// find returns the first element of a list that matches.
+func find[T any](list []T, match func(T) bool) (found T, ok bool) {
+	if i := slices.IndexFunc(list, match); i >= 0 {
+		return list[i], true
+	}
+	return found, false
+}
+
+// finite is like nullable, for numbers that may be infinite, which JSON cannot express.
+func finite(g *unknownFields, field string, o cluster.Opt[float64], reason string) *float64 {
+	if v, ok := o.Get(); ok && (math.IsInf(v, 0) || math.IsNaN(v)) {
+		g.add(field, "there is no limit")
+		return nil
+	}
+	return nullable(g, field, o, reason)
+}
+
+// nullableTime formats a time for a response; null if it is zero.
+func nullableTime(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return new(timeOf(t))
+}
+
+// timeOf formats a time that is never null. Remote input may have the zero time.
+func timeOf(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+
+// orEmpty turns nil into an empty list, because null means unknown.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}

@@ -1,0 +1,287 @@
+package api
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
+)
+
+// maxScopes is the maximum number of cluster sets for which an api is kept.
+const maxScopes = 64
+
+// scopes are the APIs for callers who may not see every cluster. Each is complete, but its
+// data sources contain only the visible clusters. So no handler can reveal other
+// clusters, and none needs its own check. Only gaps in the IDs of events reveal that
+// there are others.
+type scopes struct {
+	mu       sync.Mutex // guards what follows
+	handlers map[string]http.Handler
+}
+
+// forCaller serves the api with the clusters that the caller may see.
+func (a *api) forCaller(whole http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, outer *http.Request) {
+		may := newRights(a.Access(), httpserver.CallerOf(outer.Context()))
+		ctx := context.WithValue(outer.Context(), rightsKey{}, may)
+		r := outer.WithContext(httpserver.StreamWhile(ctx, a.stillAuthorized(may)))
+		defer func() { outer.Pattern = r.Pattern }() // for the log
+		if may.readsAll {
+			whole.ServeHTTP(w, r)
+			return
+		}
+		a.scope(may).ServeHTTP(w, r)
+	})
+}
+
+// scope returns the api for a caller who may not see every cluster.
+func (a *api) scope(may *rights) http.Handler {
+	visible := clusterSet{}
+	var names []string
+	for _, c := range a.Fleet.Configs() {
+		if may.hasRole(c.Name, c.Labels, config.Viewer) {
+			visible[c.Name] = true
+			names = append(names, c.Name)
+		}
+	}
+	key := strings.Join(names, "\n")
+	a.scopes.mu.Lock()
+	defer a.scopes.mu.Unlock()
+	if h, ok := a.scopes.handlers[key]; ok {
+		return h
+	}
+	if a.scopes.handlers == nil || len(a.scopes.handlers) >= maxScopes {
+		a.scopes.handlers = map[string]http.Handler{}
+	}
+	h := a.restrictedTo(visible).newMux()
+	a.scopes.handlers[key] = h
+	return h
+}
+
+// restrictedTo returns an api like this one for the visible clusters. It shares the limits.
+func (a *api) restrictedTo(visible clusterSet) *api {
+	o := a.Options
+	o.Fleet = scopedFleet{a.Fleet, visible}
+	o.Events, o.Alerts = scopedEvents{a.Events, visible}, scopedAlerts{a.Alerts, visible}
+	o.Benchmarks, o.Operations = scopedBenchmarks{a.Benchmarks, visible}, scopedOperations{a.Operations, visible}
+	if a.Alertmanager != nil {
+		o.Alertmanager = scopedAlertmanager{a.Alertmanager, visible}
+	}
+	if a.Archive != nil {
+		o.Archive = scopedArchive{a.Archive, visible}
+	}
+	o.DefaultCluster = func() string {
+		name := a.DefaultCluster()
+		if names := o.Fleet.Names(); !visible[name] && len(names) > 0 {
+			return names[0]
+		}
+		return name
+	}
+	return &api{Options: o, startTime: a.startTime, proxied: a.proxied, limits: a.limits, streams: a.streams, updates: a.updates, scopes: a.scopes}
+}
+
+// clusterSet is the set of clusters that a caller may see.
+type clusterSet map[string]bool
+
+// scoped is a data source limited to the visible clusters.
+type scoped[Source any] struct {
+	all     Source
+	visible clusterSet
+}
+
+// filterVisible returns a new list of the elements whose cluster is visible.
+func filterVisible[T any](visible clusterSet, list []T, name func(*T) string) []T {
+	var kept []T
+	for i := range list {
+		if visible[name(&list[i])] {
+			kept = append(kept, list[i])
+		}
+	}
+	return kept
+}
+
+// ifVisible returns what get returns, if the cluster is visible.
+func ifVisible[T any](visible clusterSet, name string, get func() (T, error)) (T, error) {
+	if !visible[name] {
+		var none T
+		return none, fleet.ErrUnknownCluster
+	}
+	return get()
+}
+
+func viewName(v *fleet.View) string { return v.Verdict.Cluster }
+
+// scopedFleet embeds nothing, so that each new method needs its own filter.
+type scopedFleet scoped[Fleet]
+
+func (f scopedFleet) Ready() bool { return f.all.Ready() }
+
+func (f scopedFleet) Names() []string {
+	return filterVisible(f.visible, f.all.Names(), func(s *string) string { return *s })
+}
+
+func (f scopedFleet) Configs() []config.Cluster {
+	return filterVisible(f.visible, f.all.Configs(), func(c *config.Cluster) string { return c.Name })
+}
+
+func (f scopedFleet) Views(ctx context.Context) []fleet.View {
+	return filterVisible(f.visible, f.all.Views(ctx), viewName)
+}
+
+func (f scopedFleet) Latest() []fleet.View { return filterVisible(f.visible, f.all.Latest(), viewName) }
+
+func (f scopedFleet) Recent(ctx context.Context, maxAge time.Duration) []fleet.View {
+	return filterVisible(f.visible, f.all.Recent(ctx, maxAge), viewName)
+}
+
+func (f scopedFleet) View(ctx context.Context, name string) (fleet.View, error) {
+	return ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.View(ctx, name) })
+}
+
+func (f scopedFleet) AwaitBreak(ctx context.Context, name string) {
+	if !f.visible[name] {
+		<-ctx.Done()
+		return
+	}
+	f.all.AwaitBreak(ctx, name)
+}
+
+func (f scopedFleet) SoFar(name string) (fleet.View, bool) {
+	if !f.visible[name] {
+		return fleet.View{}, false
+	}
+	return f.all.SoFar(name)
+}
+
+func (f scopedFleet) RecentView(ctx context.Context, name string, maxAge time.Duration) (fleet.View, error) {
+	return ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.RecentView(ctx, name, maxAge) })
+}
+
+func (f scopedFleet) History(name string, since time.Time) ([]store.Point, error) {
+	return ifVisible(f.visible, name, func() ([]store.Point, error) { return f.all.History(name, since) })
+}
+
+func (f scopedFleet) Changes(name string) ([]cluster.Change, error) {
+	return ifVisible(f.visible, name, func() ([]cluster.Change, error) { return f.all.Changes(name) })
+}
+
+func (f scopedFleet) Labels(name string) (map[cluster.ID]string, error) {
+	return ifVisible(f.visible, name, func() (map[cluster.ID]string, error) { return f.all.Labels(name) })
+}
+
+func (f scopedFleet) MemberMetrics(ctx context.Context, name string, member cluster.ID) (io.ReadCloser, error) {
+	return ifVisible(f.visible, name, func() (io.ReadCloser, error) { return f.all.MemberMetrics(ctx, name, member) })
+}
+
+// scopedEvents also hides events of etcd-monitor itself, because they count and name
+// clusters.
+type scopedEvents scoped[page.Events]
+
+func (e scopedEvents) Last() uint64 { return e.all.Last() }
+
+func (e scopedEvents) List(f store.EventFilter) ([]store.Event, <-chan struct{}) {
+	limit := f.Limit
+	f.Limit = 0
+	list, more := e.all.List(f)
+	list = filterVisible(e.visible, list, func(e *store.Event) string { return e.Cluster })
+	if limit > 0 && len(list) > limit {
+		list = list[len(list)-limit:]
+	}
+	return list, more
+}
+
+type scopedAlerts scoped[Alerts]
+
+func alertName(a *alert.Alert) string { return a.Cluster }
+
+func (s scopedAlerts) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.all.ServeHTTP(w, r) }
+func (s scopedAlerts) Heard() bool                                      { return s.all.Heard() }
+func (s scopedAlerts) Firing() []alert.Alert {
+	return filterVisible(s.visible, s.all.Firing(), alertName)
+}
+
+func (s scopedAlerts) Changes() []alert.Alert {
+	return filterVisible(s.visible, s.all.Changes(), alertName)
+}
+
+type scopedAlertmanager scoped[page.Alertmanager]
+
+func (s scopedAlertmanager) Alerts() ([]alert.Active, error) {
+	list, err := s.all.Alerts()
+	return filterVisible(s.visible, list, func(a *alert.Active) string { return alertName(&a.Alert) }), err
+}
+
+// Silences returns the silences that name a visible cluster. Others may concern any
+// cluster.
+func (s scopedAlertmanager) Silences() ([]alert.Silence, error) {
+	list, err := s.all.Silences()
+	return filterVisible(s.visible, list, (*alert.Silence).Cluster), err
+}
+
+type scopedBenchmarks scoped[Benchmarks]
+
+func (b scopedBenchmarks) Defaults() benchmark.Config { return b.all.Defaults() }
+
+func (b scopedBenchmarks) Start(name, by string, c benchmark.Config) (jobs.Run, error) {
+	return ifVisible(b.visible, name, func() (jobs.Run, error) { return b.all.Start(name, by, c) })
+}
+
+func (b scopedBenchmarks) Runs() []jobs.Run {
+	return filterVisible(b.visible, b.all.Runs(), func(r *jobs.Run) string { return r.Cluster })
+}
+
+func (b scopedBenchmarks) has(id string) bool {
+	return slices.ContainsFunc(b.Runs(), func(r jobs.Run) bool { return r.ID == id })
+}
+
+func (b scopedBenchmarks) Cancel(id string) bool {
+	if !b.has(id) {
+		return false
+	}
+	return b.all.Cancel(id)
+}
+
+func (b scopedBenchmarks) Ended(id string) <-chan struct{} {
+	if !b.has(id) {
+		return nil
+	}
+	return b.all.Ended(id)
+}
+
+type scopedOperations scoped[Operations]
+
+func (o scopedOperations) Plan(ctx context.Context, c config.Cluster, by string, what ops.Operation) (ops.Job, error) {
+	return ifVisible(o.visible, c.Name, func() (ops.Job, error) { return o.all.Plan(ctx, c, by, what) })
+}
+
+func (o scopedOperations) Start(c config.Cluster, id, by string) (ops.Job, error) {
+	if !o.visible[c.Name] {
+		return ops.Job{}, ops.ErrNoJob
+	}
+	return o.all.Start(c, id, by)
+}
+
+func (o scopedOperations) List() []ops.Job {
+	return filterVisible(o.visible, o.all.List(), func(j *ops.Job) string { return j.Cluster })
+}
+
+func (o scopedOperations) Cancel(id string) bool {
+	if !slices.ContainsFunc(o.List(), func(j ops.Job) bool { return j.ID == id }) {
+		return false
+	}
+	return o.all.Cancel(id)
+}

@@ -1,0 +1,70 @@
+package api
+
+import (
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// targetGroup is an element of Prometheus' HTTP service discovery.
+type targetGroup struct {
+	Targets []string          `json:"targets"`
+	Labels  map[string]string `json:"labels"`
+}
+
+// discovery lists the metrics of every member as targets behind /proxy. Until every
+// cluster has been observed once, also after a reload, it responds with 503, so that Prometheus keeps its
+// previous list.
+func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
+	views := a.Fleet.Latest()
+	if !a.Fleet.Ready() || slices.ContainsFunc(views, func(v fleet.View) bool { return v.Verdict.Start.IsZero() }) {
+		http.Error(w, "etcd-monitor is starting: not every cluster has been observed yet", http.StatusServiceUnavailable)
+		return
+	}
+
+	host, scheme, prefix := r.Host, "http", a.Prefix
+	if r.TLS != nil {
+		scheme = "https"
+	}
+	if u := a.ExternalURL; u != nil {
+		host, scheme = u.Host, u.Scheme
+	}
+
+	groups := []targetGroup{}
+	for _, view := range views {
+		for i := range view.Verdict.Members {
+			if m := &view.Verdict.Members[i]; m.Started && hasMetrics(&view, m) {
+				groups = append(groups, a.memberTarget(host, scheme, prefix, &view, m))
+			}
+		}
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(groups); err != nil {
+		a.Logger.Debug("service discovery", "err", err)
+	}
+}
+
+// hasMetrics reports whether etcd-monitor can reach the member's own metrics. A target
+// that was never reachable would look like a member that is down.
+func hasMetrics(v *fleet.View, m *cluster.Member) bool {
+	return !m.Unreached || slices.ContainsFunc(v.Digests, func(d fleet.Digest) bool { return d.Member == m.Label && d.Failure == "" })
+}
+
+// memberTarget includes the labels of the cluster. The configuration ensures that their
+// names do not collide with these.
+func (a *api) memberTarget(host, scheme, prefix string, v *fleet.View, m *cluster.Member) targetGroup {
+	name, id := v.Verdict.Cluster, m.ID.String()
+	labels := map[string]string{
+		"__metrics_path__": prefix + "/proxy", "__scheme__": scheme,
+		"__param_cluster": name, "__param_member": id,
+		a.Site.Label(): name, "member": m.Label, "member_id": id,
+		"instance": name + "/" + m.Label, "via": "proxy",
+	}
+	maps.Copy(labels, v.Labels)
+	return targetGroup{Targets: []string{host}, Labels: labels}
+}

@@ -1,0 +1,135 @@
+// Package bundle puts together the files that one site needs for Prometheus, Alertmanager and Grafana.
+package bundle
+
+import (
+	"errors"
+	"net/url"
+	"path"
+	"path/filepath"
+
+	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// A File is one file of a bundle.
+type File struct {
+	Name   string // below the bundle's directory, with slashes
+	Text   []byte
+	Secret bool
+}
+
+// Bundle is what the files of a site are made from.
+type Bundle struct {
+	Dir      string   // absolute, because the files refer to each other
+	Exporter *url.URL // where Prometheus reaches etcd-monitor
+	Config   *config.File
+	Rules    rules.Options
+	Delivery *rules.Delivery
+}
+
+// AlertmanagerDir is the directory of a bundle that has the files of [Alertmanager].
+const AlertmanagerDir = "alertmanager"
+
+// Files returns all files of the bundle.
+func (b Bundle) Files() ([]File, error) {
+	var all []File
+	for _, part := range []func() ([]File, error){b.ruleFiles, b.alertmanager, b.dashboards, b.settings} {
+		files, err := part()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, files...)
+	}
+	return all, nil
+}
+
+// sets returns the rule sets of the bundle. That for API servers cannot work without a quota.
+func (b Bundle) sets() []string {
+	if len(b.Rules.Quotas) > 0 {
+		return rules.Names
+	}
+	return []string{rules.Exporter, rules.Native}
+}
+
+// Path returns where a file of the bundle is written.
+func (b Bundle) Path(name string) string { return filepath.Join(b.Dir, filepath.FromSlash(name)) }
+
+func (b Bundle) ruleFiles() ([]File, error) {
+	var files []File
+	for _, set := range b.sets() {
+		options := b.Rules
+		if set != rules.APIServer {
+			options.Quotas = nil
+		}
+		text, err := rules.Render(set, options)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, File{Name: "prometheus/" + rules.FileName(set), Text: text})
+	}
+	return files, nil
+}
+
+// HasChannels reports whether the configuration says where alerts go. The console does not count,
+// because it is on by default and reaches no person.
+func (b Bundle) HasChannels() bool {
+	a := b.Config.Alerts()
+	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled
+}
+
+func (b Bundle) additions() ([]byte, error) {
+	if b.HasChannels() {
+		return b.Delivery.Additions(b.Path(AlertmanagerDir + "/templates/*.tmpl"))
+	}
+	return b.Delivery.Mutes()
+}
+
+func (b Bundle) alertmanager() ([]File, error) {
+	files, err := Alertmanager(b.Delivery, b.Rules.Site)
+	additions, failed := b.additions()
+
+	files = append(files, File{Name: "additions.yml", Text: additions})
+	for i := range files {
+		files[i].Name = path.Join(AlertmanagerDir, files[i].Name)
+	}
+	return files, errors.Join(err, failed)
+}
+
+// Alertmanager returns the files of a new Alertmanager: its configuration, templates and secrets.
+func Alertmanager(d *rules.Delivery, site promql.Site) ([]File, error) {
+	templates, err := rules.RenderTemplates(site)
+	if err != nil {
+		return nil, err
+	}
+
+	files := []File{{Name: "alertmanager.yml", Text: d.Config}}
+	for name, text := range templates {
+		files = append(files, File{Name: "templates/" + name, Text: text})
+	}
+	for name, secret := range d.Secrets {
+		files = append(files, File{Name: "secrets/" + filepath.Base(name), Text: []byte(secret.Reveal() + "\n"), Secret: true})
+	}
+	return files, nil
+}
+
+func (b Bundle) dashboards() ([]File, error) {
+	all, err := dashboards.All()
+	if err != nil {
+		return nil, err
+	}
+
+	var files []File
+	for _, d := range all {
+		if d.Name == rules.APIServer && len(b.Rules.Quotas) == 0 { // It shows only what its rules record.
+			continue
+		}
+		text, err := dashboards.Render(d.Name, b.Rules.Links.Runbooks, b.Rules.Site)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, File{Name: "grafana/dashboards/" + d.Name + ".json", Text: text})
+	}
+	return files, nil
+}

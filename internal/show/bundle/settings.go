@@ -1,0 +1,82 @@
+package bundle
+
+import (
+	"bytes"
+	_ "embed"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
+)
+
+//go:embed settings.tmpl
+var settingsText string
+
+// settingsFiles are the templates in settings.tmpl that become files.
+var settingsFiles = []string{
+	"prometheus/scrape.yml", "prometheus/scrape-members.yml", "prometheus/series.txt",
+	"prometheus/remote-write.yml", "prometheus/federate.yml", "grafana/provisioning/dashboards/etcd-monitor.yml",
+}
+
+func (b Bundle) settings() ([]File, error) {
+	series, err := wiring.Series(b.sets()...)
+	if err != nil {
+		return nil, err
+	}
+
+	files := make([]File, len(settingsFiles))
+	for i, name := range settingsFiles {
+		files[i].Name = name
+		if files[i].Text, err = execute(name, data{Bundle: b, Series: series}); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// Instructions returns what to add to an existing Prometheus, Alertmanager and Grafana. check is the
+// command that tells whether that has worked.
+func (b Bundle) Instructions(check string) ([]byte, error) {
+	return execute("instructions", data{Bundle: b, Check: check})
+}
+
+// data is what the templates read.
+type data struct {
+	Bundle
+
+	Series []string
+	Check  string
+}
+
+func execute(name string, d data) ([]byte, error) {
+	// YAML reads a string in Go's quotes as the same text.
+	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote, "join": strings.Join}).Parse(settingsText)
+	if err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	err = all.ExecuteTemplate(&text, name, d)
+	return text.Bytes(), err
+}
+
+// Route returns the path of one of the exporter's routes, as Prometheus must ask for it.
+func (d data) Route(name string) string { return strings.TrimSuffix(d.Exporter.Path, "/") + name }
+
+// NeedsLogin reports whether the exporter refuses a Prometheus without credentials.
+func (d data) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
+
+// TargetLabels returns the kept labels on which all clusters agree. On the target, they also reach the
+// alerts about the exporter itself, which have no cluster to take them from.
+func (d data) TargetLabels() map[string]string {
+	labels, clusters := map[string]string{}, d.Config.Clusters()
+	for _, name := range d.Rules.Site.OfClusters {
+		value := clusters[0].Labels[name]
+		if !slices.ContainsFunc(clusters, func(c config.Cluster) bool { return c.Labels[name] != value }) {
+			labels[name] = value
+		}
+	}
+	return labels
+}

@@ -1,0 +1,131 @@
+package diagnose
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// States of the location of a cluster's backups.
+const (
+	BackupsNotConfigured = "not_configured"
+	BackupsNotChecked    = "not_checked"
+	BackupsUnreadable    = "unreadable"
+	BackupsRead          = "read"
+)
+
+// Location is what was found at the location of a cluster's backups.
+type Location struct {
+	State    string       `json:"state"`
+	Error    *string      `json:"error,omitempty"`  // why it is unreadable
+	Found    *int         `json:"found,omitempty"`  // how many backups; absent unless it was read
+	Newest   *time.Time   `json:"newest,omitempty"` // when that one was taken
+	LeftOut  []BackupNote `json:"left_out"`
+	Unread   []BackupNote `json:"unread"`
+	Warnings []string     `json:"warnings"`
+}
+
+// BackupNote says why a file does not count as a backup, or why its content is unknown.
+type BackupNote struct {
+	File   string `json:"file"`
+	Reason string `json:"reason"`
+	Text   string `json:"text"`
+}
+
+// LocationOf describes the backups in a View.
+func LocationOf(v *fleet.View) Location {
+	l := Location{State: BackupsNotConfigured, LeftOut: []BackupNote{}, Unread: []BackupNote{}, Warnings: []string{}}
+	b := v.Backups
+	switch {
+	case b == nil && v.BackupsPending:
+		l.State = BackupsNotChecked
+		return l
+	case b == nil:
+		return l
+	case !b.OK:
+		l.State, l.Error = BackupsUnreadable, &b.Failure
+		return l
+	}
+
+	l.State, l.Found, l.LeftOut, l.Unread = BackupsRead, &b.Count, backupNotes(b.LeftOut), backupNotes(b.Unread)
+	if b.Count > 0 {
+		l.Newest = &b.Last
+	}
+	for _, h := range b.Hazards {
+		l.Warnings = append(l.Warnings, h.Text)
+	}
+	return l
+}
+
+func backupNotes(notes []backup.Note) []BackupNote {
+	all := make([]BackupNote, len(notes))
+	for i, n := range notes {
+		all[i] = BackupNote{File: n.File, Reason: string(n.Reason), Text: n.Text}
+	}
+	return all
+}
+
+// backupSteps returns how to take the first backup, and how to end the hazards among the backups.
+func backupSteps(in Input) []Step {
+	v := &in.View
+	if v.Backups == nil {
+		return nil
+	}
+
+	var steps []Step
+	if v.Backups.OK && v.Backups.Count == 0 {
+		steps = append(steps, Step{"There is no backup. This says how to take one, and why an existing one may not be found:", []string{"etcd-monitor render runbook EtcdSnapshotNeverTaken"}})
+	}
+	for _, h := range v.Backups.Hazards {
+		step := Step{Text: "Move the records that endanger the backups:"}
+		for _, file := range h.Backups {
+			check := "snapshot check " + config.ShellQuote(file)
+			command := "etcd-monitor ctl " + check
+			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
+				command = in.ctl(check)
+			}
+			step.Commands = append(step.Commands, command)
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// shownNotes is how many files of each kind a report for people lists.
+const shownNotes = 10
+
+func backupSection(r Report) section {
+	s, l := section{title: "Backups"}, r.Backups
+	switch {
+	case l.State == BackupsNotChecked:
+		s.items = []item{{text: "Their location did not answer in time, so nothing is known about them. Try a longer --duration."}}
+	case l.Error != nil:
+		s.items = []item{{word: string(cluster.Warning), text: "They cannot be read: " + *l.Error}}
+	case l.Newest != nil:
+		s.items = []item{{text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
+	case l.Found != nil:
+		s.items = []item{{word: string(cluster.Warning), text: "None was found."}}
+	}
+
+	for _, text := range l.Warnings {
+		s.items = append(s.items, item{word: string(cluster.Warning), text: text})
+	}
+	s.items = append(s.items, noteItems("not read", l.Unread)...)
+	s.items = append(s.items, noteItems("left out", l.LeftOut)...)
+	return s
+}
+
+func noteItems(word string, notes []BackupNote) []item {
+	var items []item
+	for _, n := range notes[:min(len(notes), shownNotes)] {
+		items = append(items, item{word: word, text: n.File + ": " + n.Text})
+	}
+	if more := len(notes) - shownNotes; more > 0 {
+		items = append(items, item{word: word, text: fmt.Sprintf("%d more, which --format=json lists", more)})
+	}
+	return items
+}

@@ -1,0 +1,76 @@
+package diagnose
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// Clients is what the clients of one member do, apart from etcd-monitor. Unknown values are null
+// in JSON.
+type Clients struct {
+	Member        string    `json:"member"`
+	Versions      []Request `json:"versions"` // by version of the clients' etcd library, most frequent first
+	Methods       []Request `json:"methods"`  // by method, likewise
+	Watchers      *float64  `json:"watchers"`
+	SlowWatchers  *float64  `json:"slow_watchers"`  // that are behind
+	PendingEvents *float64  `json:"pending_events"` // that still have to be sent to watchers
+}
+
+// Request is how often something is requested.
+type Request struct {
+	Name      string  `json:"name"`
+	PerSecond float64 `json:"per_second"`
+	Failed    float64 `json:"failed_per_second"` // because of etcd
+}
+
+// ClientsOf returns what the clients of each member do, as far as its own metrics are read.
+func ClientsOf(v *fleet.View) []Clients {
+	all := []Clients{}
+	for i := range v.Verdict.Members {
+		m := &v.Verdict.Members[i]
+		usage, ok := v.Usage[m.ID]
+		at := slices.IndexFunc(v.Digests, func(d fleet.Digest) bool { return d.Member == m.Label && !d.At.IsZero() })
+		if !ok || at < 0 {
+			continue
+		}
+		d := v.Digests[at].Digest
+		all = append(all, Clients{
+			Member: m.Label, Versions: requests(usage, usage.Versions), Methods: requests(usage, usage.Methods),
+			Watchers: rounded(d.Value(cluster.DigestWatchers)), SlowWatchers: rounded(d.Value(cluster.DigestSlowWatchers)),
+			PendingEvents: rounded(d.Value(cluster.DigestPendingEvents)),
+		})
+	}
+	slices.SortFunc(all, func(a, b Clients) int { return strings.Compare(a.Member, b.Member) })
+	return all
+}
+
+// mayBeOurs reports whether a rate is within the error of subtracting our own requests, some of which
+// are under way whenever a member's counters are read.
+func (c Clients) mayBeOurs() bool {
+	return slices.ContainsFunc(slices.Concat(c.Versions, c.Methods), func(r Request) bool {
+		return (r.Name == "unknown" || r.Name == "KV/Range") && r.PerSecond <= 10
+	})
+}
+
+// requests returns nil before the second reading of the member's metrics.
+func requests(u fleet.Usage, rates []fleet.Rate) []Request {
+	if !u.Requests.OK {
+		return nil
+	}
+	all := make([]Request, len(rates))
+	for i, r := range rates {
+		all[i] = Request{r.Name, round(r.PerSecond), round(r.Failed)}
+	}
+	return all
+}
+
+func rounded(v cluster.Opt[float64]) *float64 {
+	return cluster.Map(v, round).Ptr()
+}
+
+// round keeps two decimal places.
+func round(v float64) float64 { return math.Round(100*v) / 100 }

@@ -1,0 +1,303 @@
+// Package top shows a live view of reports in a terminal: all clusters, one cluster, or one
+// member.
+package top
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// Model is the state of the screen. It is a value: key presses and new reports return a new
+// Model.
+type Model struct {
+	Reports []diagnose.Report // worst first
+	Cluster string            // the open cluster; "" for the list of clusters
+	Member  string            // the open member; "" for the whole cluster
+	Chosen  string            // the selected cluster or member in the list
+	Now     time.Time
+}
+
+// Key is the action of a key.
+type Key int
+
+// The keys.
+const (
+	Other Key = iota
+	Up
+	Down
+	Open
+	Back
+	Quit
+)
+
+// Line is a line of the screen.
+type Line struct {
+	Text   string
+	Chosen bool
+	Tone   cluster.HealthState // "" for none
+}
+
+// With returns the model with newer reports. The open cluster or member stays open if it still
+// exists.
+func (m Model) With(reports []diagnose.Report, now time.Time) Model {
+	m.Reports, m.Now = slices.Clone(reports), now
+	slices.SortStableFunc(m.Reports, func(a, b diagnose.Report) int { return a.Health.Compare(b.Health) })
+	for i, r := range m.Reports {
+		m.Reports[i].Members = slices.SortedStableFunc(slices.Values(r.Members), func(a, b diagnose.Member) int { return a.Health.Compare(b.Health) })
+	}
+	if len(m.Reports) == 1 {
+		m.Cluster = m.Reports[0].Cluster
+	}
+	if m.report() == nil {
+		m.Cluster, m.Member = "", ""
+	}
+	if m.member() == nil {
+		m.Member = ""
+	}
+	if names := m.choices(); !slices.Contains(names, m.Chosen) {
+		m.Chosen = first(names)
+	}
+	return m
+}
+
+// Press returns the model after a key press, and false if the user wants to quit.
+func (m Model) Press(k Key) (Model, bool) {
+	names := m.choices()
+	at := slices.Index(names, m.Chosen)
+
+	switch k {
+	case Quit:
+		return m, false
+	case Up:
+		if at > 0 {
+			m.Chosen = names[at-1]
+		}
+	case Down:
+		if at+1 < len(names) {
+			m.Chosen = names[at+1]
+		}
+	case Open:
+		switch {
+		case at < 0:
+		case m.Cluster == "":
+			m.Cluster = m.Chosen
+			m.Chosen = first(m.choices())
+		default:
+			m.Member = m.Chosen
+		}
+	case Back:
+		switch {
+		case m.Member != "":
+			m.Chosen, m.Member = m.Member, ""
+		case len(m.Reports) > 1:
+			m.Chosen, m.Cluster = cmp.Or(m.Cluster, m.Chosen), ""
+		}
+	}
+	return m, true
+}
+
+// choices are the names in the current list.
+func (m Model) choices() []string {
+	var names []string
+	switch r := m.report(); {
+	case m.Member != "":
+	case r != nil:
+		for _, member := range r.Members {
+			names = append(names, member.Name)
+		}
+	default:
+		for _, r := range m.Reports {
+			names = append(names, r.Cluster)
+		}
+	}
+	return names
+}
+
+func first(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return names[0]
+}
+
+func (m Model) report() *diagnose.Report {
+	for i := range m.Reports {
+		if m.Reports[i].Cluster == m.Cluster {
+			return &m.Reports[i]
+		}
+	}
+	return nil
+}
+
+func (m Model) member() *diagnose.Member {
+	r := m.report()
+	if r == nil {
+		return nil
+	}
+	for i := range r.Members {
+		if r.Members[i].Name == m.Member {
+			return &r.Members[i]
+		}
+	}
+	return nil
+}
+
+// Screen renders the model as at most height lines of at most width characters.
+func (m Model) Screen(width, height int) []Line {
+	var head, list []Line
+	keys := "up, down: select   enter: open   esc: back   q: quit"
+	switch member := m.member(); {
+	case m.Reports == nil:
+		head = []Line{{Text: "Waiting for the first results ..."}}
+	case member != nil:
+		head, keys = ofMember(m.report(), member, width), "esc: back   q: quit"
+	case m.Cluster != "":
+		head, list = m.ofCluster(m.report(), width)
+		if len(m.Reports) == 1 {
+			keys = "up, down: select   enter: open   q: quit"
+		}
+	default:
+		head, list = m.ofFleet()
+	}
+
+	room := max(height-2, 0) // without the last line and the empty line above it
+	// Reserve half of the screen for the list, as there may be many reasons above it.
+	if rest := room - min(len(list), room/2); len(head) > rest {
+		head = head[:rest]
+	}
+	lines := append(head, window(list, room-len(head))...)
+
+	for len(lines) < height-1 {
+		lines = append(lines, Line{})
+	}
+	lines = append(lines, Line{Text: keys + m.Now.Format("   15:04:05")})
+
+	for i := range lines {
+		lines[i].Text = cut(textfile.Visible(lines[i].Text), width)
+	}
+	return lines[max(len(lines)-max(height, 0), 0):]
+}
+
+// window returns the header of a list and as many rows as fit, including the selected one.
+func window(list []Line, room int) []Line {
+	if len(list) <= room {
+		return list
+	}
+	if room < 2 {
+		return list[:max(room, 0)]
+	}
+	at := max(slices.IndexFunc(list, func(l Line) bool { return l.Chosen }), 1)
+	from := max(min(at-room/2, len(list)-room+1), 1)
+	return append([]Line{list[0]}, list[from:from+room-1]...)
+}
+
+func (m Model) ofFleet() (head, list []Line) {
+	well := 0
+	table := [][]string{{"cluster", "health", "members", "leader", "why"}}
+	for _, r := range m.Reports {
+		if r.Health == cluster.Healthy {
+			well++
+		}
+		healthy, leader := 0, "-"
+		for _, member := range r.Members {
+			if member.Health == cluster.Healthy {
+				healthy++
+			}
+			if member.Role == "leader" {
+				leader = member.Name
+			}
+		}
+		table = append(table, []string{r.Cluster, string(r.Health), fmt.Sprintf("%d of %d", healthy, len(r.Members)), leader, r.Summary})
+	}
+	head = []Line{{Text: fmt.Sprintf("%d of %d clusters are healthy.", well, len(m.Reports))}, {}}
+	return head, m.list(table)
+}
+
+// list renders a table whose second column is the health.
+func (m Model) list(table [][]string) []Line {
+	var lines []Line
+	for i, cells := range diagnose.Columns(table) {
+		l := Line{Text: strings.TrimRight(strings.Join(cells, ""), " ")}
+		if i > 0 {
+			l.Chosen, l.Tone = table[i][0] == m.Chosen, cluster.HealthState(table[i][1])
+		}
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
+	head = []Line{{Text: fmt.Sprintf("%s is %s.", r.Cluster, r.Health), Tone: r.Health}}
+	if len(r.Reasons) == 0 {
+		head = append(head, wrap(r.Summary, width)...)
+	}
+	for _, why := range r.Reasons {
+		head = append(head, wrap(string(why.Severity)+": "+why.Text, width)...)
+	}
+	for _, c := range r.Causes {
+		head = append(head, wrap("probable cause: "+c.Text, width)...)
+	}
+	if r.NextFailure != "" {
+		head = append(head, wrap(r.NextFailure, width)...)
+	}
+	head = append(head, Line{})
+	if len(r.Members) == 0 {
+		return append(head, unreachable(r, "", width)...), nil
+	}
+	return head, m.list(diagnose.MemberTable(*r))
+}
+
+// unreachable lists the endpoints of a member that do not answer, with the reasons. A
+// member that never answered has no name.
+func unreachable(r *diagnose.Report, member string, width int) []Line {
+	var lines []Line
+	for _, u := range r.Unreachable {
+		if u.Member == member {
+			lines = append(lines, wrap(fmt.Sprintf("%s: %s (%s)", u.Endpoint, u.Help, u.Text), width)...)
+		}
+	}
+	return lines
+}
+
+func ofMember(r *diagnose.Report, m *diagnose.Member, width int) []Line {
+	lines := []Line{{Text: fmt.Sprintf("Member %s of %s is %s.", m.Name, r.Cluster, m.Health), Tone: m.Health}}
+	for _, why := range r.Reasons {
+		if why.Member == m.Name {
+			lines = append(lines, wrap(string(why.Severity)+": "+why.Text, width)...)
+		}
+	}
+	lines = append(append(lines, unreachable(r, m.Name, width)...), Line{})
+	for _, cells := range diagnose.Columns(diagnose.Details(*m)) {
+		lines = append(lines, Line{Text: strings.Join(cells, "")})
+	}
+	return lines
+}
+
+func wrap(text string, width int) []Line {
+	var lines []Line
+	line := ""
+	for word := range strings.FieldsSeq(text) {
+		if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
+			lines, line = append(lines, Line{Text: line}), "  "+word
+			continue
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+	return append(lines, Line{Text: line})
+}
+
+func cut(s string, width int) string {
+	r := []rune(s)
+	return string(r[:min(len(r), max(width, 0))])
+}

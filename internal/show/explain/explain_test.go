@@ -1,0 +1,333 @@
+package explain
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+)
+
+var start = time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
+
+func explain(t testing.TB, logs ...string) Report {
+	t.Helper()
+	a := New(start)
+	for i, log := range logs {
+		if err := a.Read(fmt.Sprintf("f%d.log", i), strings.NewReader(log)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := a.Report()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// recorded returns a log of real members. Those in incidents are from TestSoakCauses.
+func recorded(t testing.TB, name string) string {
+	t.Helper()
+	log, err := os.ReadFile(filepath.Join("testdata", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(log)
+}
+
+func kinds(r Report) string {
+	var all []string
+	for _, f := range r.Findings {
+		all = append(all, f.Kind)
+	}
+	return strings.Join(all, " ")
+}
+
+// line returns a line of zap that was written some seconds after start.
+func line(second float64, level, message, fields string) string {
+	at := start.Add(time.Duration(second * float64(time.Second))).Format(time.RFC3339Nano)
+	return fmt.Sprintf(`{"level":%q,"ts":%q,"caller":"etcdserver/util.go:1","msg":%q%s}`+"\n", level, at, message, fields)
+}
+
+func slowRead(second float64, key string, took time.Duration, size int) string {
+	return line(second, "warn", "apply request took too long",
+		fmt.Sprintf(`,"took":%q,"request":%q,"response":"range_response_count:1 size:%d"`, took, fmt.Sprintf("key:%q ", key), size))
+}
+
+func TestIncidents(t *testing.T) {
+	for name, want := range map[string]struct{ kind, member, text string }{
+		"3.5-disk-1":        {kind: "disk", member: "m1"},
+		"3.7-disk-0":        {kind: "disk", member: "m1"},
+		"3.6-network-0":     {kind: "network"},
+		"3.7-large_reads-1": {kind: "large_reads", member: "m0", text: "/app/reports/"},
+		"3.5-writes-1":      {kind: "writes", text: "/app/status/"},
+		"3.7-writes-1":      {kind: "writes", text: "/app/status/"}, // Only here, etcd has sampled the traces.
+		"3.6-maintenance-0": {kind: "maintenance", member: "m2"},
+
+		// A process that is paused leaves the same lines as a slow link, or a slow disk for the WAL alone.
+		"3.6-cpu-0": {kind: "unknown", text: "CPU"},
+		"3.7-cpu-1": {kind: "unknown", text: "CPU"},
+	} {
+		r := explain(t, recorded(t, "incidents/"+name+".log.zst"))
+		if kinds(r) != want.kind || r.Findings[0].Member != want.member || !strings.Contains(r.Summary, want.text) {
+			t.Errorf("%s: got %+v, want %+v", name, r.Findings, want)
+		}
+		for _, g := range r.Expensive {
+			if g.Group != "/app/reports/" || want.kind != "large_reads" {
+				t.Errorf("%s: a victim is blamed: %+v", name, g)
+			}
+		}
+	}
+}
+
+// In this log, two commits of the database took 7 s each, while the WAL was fast.
+func TestLongCommits(t *testing.T) {
+	if r := explain(t, recorded(t, "incidents/3.5-long-commits.log.gz")); kinds(r) != "disk" {
+		t.Errorf("got %+v", r.Findings)
+	}
+}
+
+func TestMembersThatDoNotStart(t *testing.T) {
+	want := map[string]string{
+		"address": "address_in_use", "bootstrapped": "already_bootstrapped", "certificate": "certificate_files", "db": "corrupt_database",
+		"flag": "unknown_flag", "permission": "permissions", "removed": "removed", "snapdb": "missing_snapshot", "space": "disk_full",
+		"version": "version", "wal": "corrupt_wal", "stall": "disk", "healthy": "",
+	}
+	files, err := filepath.Glob("testdata/starts/*.log.gz")
+	if err != nil || len(files) < len(want) {
+		t.Fatal(files, err)
+	}
+
+	for _, file := range files {
+		name := filepath.Base(file)
+		if got := kinds(explain(t, recorded(t, "starts/"+name))); got != want[strings.TrimSuffix(name[4:], ".log.gz")] {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestTheLinesOfAVictimAreOneRequest(t *testing.T) {
+	for _, release := range []string{"3.4", "3.5", "3.7"} {
+		r := explain(t, recorded(t, "starts/"+release+"-stall.log.gz"))
+		i := slices.IndexFunc(r.Victims, func(g Requests) bool { return g.Group == "/tiny" })
+		if i < 0 || r.Victims[i].Count != 1 || len(r.Expensive) > 0 || release != "3.4" && len(r.Victims[i].Callers) != 1 {
+			t.Errorf("%s: victims %+v, expensive %+v", release, r.Victims, r.Expensive)
+		}
+	}
+}
+
+func TestVerdicts(t *testing.T) {
+	stall := func(second float64) string { return line(second, "warn", "slow fdatasync", `,"took":"2s"`) }
+	full := line(0, "fatal", "failed to save", `,"error":"no space left on device"`)
+	peer := func(err string) string {
+		return strings.Repeat(line(0, "warn", "prober detected unhealthy status", `,"remote-peer-id":"ab","error":"dial tcp 127.0.0.1:1: `+err+`"`), 2)
+	}
+	starved := line(0, "info", "trace[1] range", `,"detail":"{range_begin:/a; }","duration":"200ms","steps":["'assemble the response'  (duration: 190ms)"]`)
+
+	for name, c := range map[string]struct{ log, kinds, text string }{
+		"a large read that waited": {log: slowRead(0, "/a/b", 2*time.Second, 5<<20) + stall(0), kinds: "disk"},
+		"two episodes":             {log: stall(0) + slowRead(3600, "/registry/pods/", 5*time.Second, 90<<20), kinds: "large_reads disk", text: "of pods kept"},
+		"a small read":             {log: slowRead(0, "/a", time.Second, 9), kinds: "unknown"},
+		"starved":                  {log: strings.Repeat(starved, 3), kinds: "cpu"},
+		"unreachable":              {log: peer("i/o timeout"), kinds: "network"},
+		"refused":                  {log: peer("connect: connection refused"), kinds: "peer_down"},
+		"long compaction":          {log: line(0, "info", "finished scheduled compaction", `,"took":"40s"`), kinds: "maintenance"},
+		"short compaction":         {log: line(0, "info", "finished scheduled compaction", `,"took":"40ms"`), text: "No slow request"},
+		"cut off defragmentation":  {log: line(0, "info", "finished defragmenting directory", `,"path":"abcdef`), kinds: "maintenance", text: "unknown length"},
+		"votes":                    {log: line(0, "info", "a1 [logterm: 1, index: 3] sent MsgVote request to b2 at term 9", ""), kinds: "unknown"},
+		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), kinds: "disk_full", text: "started since"},
+		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), kinds: "permissions", text: "ran on"},
+		"a client without rights":  {log: "Mar 04 11:12:13 h etcd[1]: failed to apply: auth: permission denied\n"},
+		"unknown crash":            {log: line(0, "panic", "surprise", ""), kinds: "crashed"},
+		"exit seen by systemd":     {log: "Mar 04 11:12:13 h systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE", kinds: "crashed"},
+		"runtime error":            {log: "2026-03-04T11:12:13Z fatal error: runtime: out of memory", kinds: "out_of_memory"},
+		"killed":                   {log: "Mar 04 11:12:13 h kernel: Out of memory: Killed process 7 (etcd) total-vm:1kB\n", kinds: "out_of_memory"},
+		"alarm":                    {log: line(0, "warn", "alarm raised", `,"alarm":"NOSPACE"`) + stall(0), kinds: "nospace disk"},
+		"alarm seen by k3s":        {log: `time="2026-03-04T11:12:13Z" level=warning msg="memberID:1 alarm:NOSPACE "`, kinds: "nospace"},
+		"other cluster":            {log: line(0, "warn", "request cluster ID mismatch", ""), kinds: "cluster_id_mismatch"},
+		"drift":                    {log: line(0, "warn", "prober found high clock drift", `,"clock-drift":"3s"`), kinds: "clock_drift"},
+		"expired":                  {log: line(0, "warn", "rejected connection", `,"error":"x509: certificate has expired"`), kinds: "certificate_expired"},
+		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), kinds: "certificate_rejected"},
+		"partly understood":        {log: line(0, "info", "x", "") + "what\n", text: "Nothing is known about 1 other line"},
+	} {
+		if r := explain(t, c.log); kinds(r) != c.kinds || !strings.Contains(r.Summary, c.text) {
+			t.Errorf("%s: got %q, %s", name, kinds(r), r.Summary)
+		}
+	}
+}
+
+func TestNothingUnderstoodIsAnError(t *testing.T) {
+	for log, want := range map[string]string{
+		"": "is empty", "\n\n": "is empty", "hello\n": "no line of etcd",
+		`{"level":"info","ts":1,"caller":"api/handler.go:1","msg":"served"}`: "1 of other programs",
+	} {
+		a := New(start)
+		if err := a.Read("f", strings.NewReader(log)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := a.Report(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", log, err, want)
+		}
+	}
+}
+
+func TestMembersAreMerged(t *testing.T) {
+	of := func(id string, second float64) string {
+		return line(second, "info", "x", `,"local-member-id":"`+id+`"`) + line(second, "warn", "slow fdatasync", `,"took":"2s"`)
+	}
+	for _, logs := range [][]string{{of("aa", 0) + of("bb", 100) + of("aa", 200)}, {of("aa", 200), of("bb", 100), of("aa", 0)}} {
+		r := explain(t, logs...)
+		if len(r.Members) != 2 || len(r.Timeline) != 3 || r.Timeline[0].Member != r.Timeline[2].Member || r.Timeline[0].Member == r.Timeline[1].Member {
+			t.Errorf("members %+v, timeline %+v", r.Members, r.Timeline)
+		}
+	}
+}
+
+func TestGroups(t *testing.T) {
+	for key, want := range map[string]string{
+		"/registry/pods/default/a": "pods", "/registry/minions": "nodes", "/registry/services/specs/a/b": "services",
+		"/registry/cert-manager.io/orders/a/b": "orders.cert-manager.io", "/kubernetes.io/leases/a/b": "leases.coordination.k8s.io",
+		"/registry/health": "/registry/health", "/a/b/c/d": "/a/b/", "/a/b": "/a/", "a": "a", "/": "/", "": noKey,
+	} {
+		if got := nameOf(string(prefixOf([]byte(key)))); got != want {
+			t.Errorf("%q: got %q, want %q", key, got, want)
+		}
+	}
+}
+
+// Every line has a new prefix, caller, peer and period, and there are too many members.
+func TestMemoryIsBounded(t *testing.T) {
+	const rounds = 40_000
+	in, out := io.Pipe()
+	go func() {
+		for i := range rounds {
+			second := float64(100 * i)
+			fmt.Fprintf(out, "m%d | %s", i%100, line(second, "warn", "request stats",
+				fmt.Sprintf(`,"time spent":"1s","remote":"h%d:1","response type":"/Range","request content":"key:\"/%0200d/x\""`, i, i)))
+			fmt.Fprint(out, line(second, "warn", "peer became inactive", fmt.Sprintf(`,"peer-id":"%0200d"`, i)))
+		}
+		fmt.Fprint(out, slowRead(100*rounds, "/late/", 3*time.Second, 50<<20))
+		out.Close()
+	}()
+
+	a := New(start)
+	if err := a.Read("f", in); err != nil {
+		t.Fatal(err)
+	}
+	var memory runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&memory)
+	r, err := a.Report()
+	if err != nil || memory.HeapAlloc > 25<<20 || len(r.Timeline) > shownEvents {
+		t.Fatalf("%v, %d bytes, %d events", err, memory.HeapAlloc, len(r.Timeline))
+	}
+
+	var victims int64
+	for _, g := range r.Victims {
+		victims += g.Count
+	}
+	if victims != rounds || len(r.Expensive) != 1 || r.Expensive[0].Group != "/late/" {
+		t.Errorf("%d victims, expensive %+v", victims, r.Expensive)
+	}
+}
+
+func TestRunbooksExist(t *testing.T) {
+	var links []string
+	for _, p := range problemTypes {
+		links = append(links, runbookURL(p.runbook))
+	}
+	for _, m := range meanings {
+		if m.runbook != "" {
+			links = append(links, runbookURL(m.runbook))
+		}
+	}
+	for r := range unexplained + 1 {
+		e := &evidence{suspect: suspect{reason: r}, signs: episode{}}
+		if r <= byStarvation && r != byFlood {
+			e.member = &member{}
+			e.signs.add(e.member, &signs{})
+		}
+		links = append(links, New(start).describe(e).Runbook)
+	}
+
+	for _, link := range links {
+		name, section, _ := strings.Cut(strings.Replace(strings.TrimPrefix(link, runbooks), ".md", "", 1), "#")
+		page, err := docs.Runbook(name)
+		if manual, ok := strings.CutPrefix(name, docs.URL); ok {
+			page, err = os.ReadFile("../../../docs/" + manual + ".md")
+		}
+		if err != nil || section != "" && !strings.Contains(strings.ToLower(string(page)), "# "+strings.ReplaceAll(section, "-", " ")+"\n") {
+			t.Errorf("%s does not exist: %v", link, err)
+		}
+	}
+}
+
+func TestKeysStayText(t *testing.T) {
+	r := explain(t, slowRead(0, "/\x1b[2J\n\u202e<b>|`x`/", 2*time.Second, 9<<20))
+	for format, want := range map[string]string{"text": `/\u001b[2J\u000a\u202e<b>|`, "markdown": "&lt;b&gt;\\|\\`x"} {
+		var out strings.Builder
+		if err := Write(&out, format, r); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("%s lacks %s: %v\n%s", format, want, err, &out)
+		}
+	}
+}
+
+func TestProgress(t *testing.T) {
+	p := &Progress{Total: 4096}
+	if _, err := io.Copy(io.Discard, p.Count(t.Context(), strings.NewReader(strings.Repeat("x", 1024)))); err != nil {
+		t.Fatal(err)
+	}
+
+	screen, terminal := io.Pipe()
+	stop := p.Show(terminal, time.Millisecond)
+	first := make([]byte, 100)
+	n, _ := screen.Read(first)
+	go func() {
+		stop()
+		terminal.Close()
+	}()
+	rest, _ := io.ReadAll(screen)
+	if !bytes.Contains(first[:n], []byte("1.0 KiB of 4.0 KiB (25%)")) || !bytes.HasSuffix(rest, []byte("   \r")) {
+		t.Errorf("got %q, then %q", first[:n], rest)
+	}
+}
+
+func FuzzExplain(f *testing.F) {
+	f.Add(slowRead(0, "/registry/a.b/\x1b[2J", time.Second, 9<<20))
+	f.Add("[pod/\u202e/c] " + line(0, "fatal", "x", `,"local-member-id":"ab","error":"\u001b"`))
+	f.Add(line(0, "info", "trace[1] put", `,"detail":"{key:\u001b; req_size:9; }","duration":"1s","steps":["'a' (duration: 1s)"]`))
+	f.Add(line(0, "info", "raft.node: a changed leader from b to c at term 2", "") + line(0, "warn", "request stats", `,"remote":"\u009b:1"`))
+	f.Add(`2026-03-04 11:12:13.000000 W | etcdserver: request "header:<> put:<key:\"a\" >" with result "size:4" took too long (1s)`)
+	f.Add("2026-03-04T11:12:13Z stderr P {\"log\":\"<3>Mar 04 11:12:13 h \n2026-03-04T11:12:13Z stderr F etcd[1]: panic: x\"}")
+	f.Add("2026-03-04T11:12:13.000+0100\twarn\twal/wal.go:1\tslow fdatasync\t{\"took\": \"2s\"}\n{\"MESSAGE\":[104,105]}")
+
+	f.Fuzz(func(t *testing.T, log string) {
+		a := New(start)
+		if err := a.Read("f", strings.NewReader(log)); err != nil {
+			return
+		}
+		r, err := a.Report()
+		if err != nil {
+			return
+		}
+
+		controls := func(c rune) bool { return unicode.IsControl(c) && c != '\n' || unicode.Is(unicode.Bidi_Control, c) }
+		for _, format := range Formats {
+			var out bytes.Buffer
+			err := Write(&out, format, r)
+			if text := out.Bytes(); err != nil || !utf8.Valid(text) || bytes.ContainsFunc(text, controls) || format == "json" && !json.Valid(text) {
+				t.Fatalf("%s: %v: %q", format, err, text)
+			}
+		}
+	})
+}

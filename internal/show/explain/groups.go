@@ -1,0 +1,190 @@
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+const (
+	maxGroups  = 2048
+	maxCallers = 16 // of a group
+	maxAddress = 64 // bytes
+
+	others     = "(others)"
+	binaryKeys = "(binary keys)"
+	noKey      = "(no key)"
+)
+
+// group counts the slow requests of one kind for one prefix or resource.
+type group struct {
+	name   string
+	op     operation
+	worked bool
+
+	took        tally
+	bytes, keys int64 // of the largest request
+	callers     map[string]int64
+}
+
+// groups has the groups that took most time. The others are added up.
+type groups struct {
+	byName map[string]*group // by outcome, operation and prefix
+	buffer []byte
+}
+
+func (gs *groups) add(r *request) *group {
+	if len(gs.byName) >= maxGroups {
+		gs.fold()
+	}
+
+	g := gs.get(r.worked(), r.op, prefixOf(r.key))
+	g.took.add(r.took)
+	g.bytes, g.keys = max(g.bytes, r.bytes), max(g.keys, r.keys)
+	if len(r.caller) > 0 {
+		g.addCaller(hostOf(r.caller), 1)
+	}
+	return g
+}
+
+func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
+	outcome := byte('-')
+	if worked {
+		outcome = '+'
+	}
+	gs.buffer = append(append(append(gs.buffer[:0], outcome), op...), prefix...)
+
+	g := gs.byName[string(gs.buffer)]
+	if g == nil {
+		g = &group{name: nameOf(string(prefix)), op: op, worked: worked}
+		if isBinary(prefix) {
+			g.name = binaryKeys
+		}
+		gs.byName[string(gs.buffer)] = g
+	}
+	return g
+}
+
+// isBinary reports whether a prefix is no text. The end of a long one may be half a character.
+func isBinary(prefix []byte) bool {
+	return bytes.ContainsFunc(prefix[:min(len(prefix), 64)], func(c rune) bool { return c < '\t' }) ||
+		len(prefix) < 64 && bytes.ContainsRune(prefix, utf8.RuneError)
+}
+
+func (g *group) addCaller(host string, requests int64) {
+	if g.callers == nil {
+		g.callers = map[string]int64{}
+	}
+	if len(g.callers) >= maxCallers && g.callers[host] == 0 {
+		host = others
+	}
+	g.callers[host] += requests
+}
+
+// fold adds the lighter half of the groups to the others, so that a heavy group is found wherever
+// in the log it begins.
+func (gs *groups) fold() {
+	keys := slices.SortedFunc(maps.Keys(gs.byName), func(a, b string) int {
+		return cmp.Or(heavierFirst(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
+	})
+	for _, key := range keys[maxGroups/2:] {
+		g := gs.byName[key]
+		if g.name != others {
+			delete(gs.byName, key)
+			gs.get(g.worked, g.op, []byte(others)).absorb(g)
+		}
+	}
+}
+
+func (g *group) absorb(other *group) {
+	g.took.merge(other.took)
+	g.bytes, g.keys = max(g.bytes, other.bytes), max(g.keys, other.keys)
+	for host, requests := range other.callers {
+		g.addCaller(host, requests)
+	}
+}
+
+// heavierFirst sorts the groups that worked before those that waited, and each by their time.
+func heavierFirst(a, b *group) int {
+	switch {
+	case a.worked && !b.worked:
+		return -1
+	case b.worked && !a.worked:
+		return 1
+	}
+	return cmp.Compare(b.took.sum, a.took.sum)
+}
+
+// prefixOf returns the first two directories of a key, or the directory of its Kubernetes resource.
+func prefixOf(key []byte) []byte {
+	if len(key) == 0 {
+		return []byte(noKey)
+	}
+
+	end := 0
+	for depth := 0; depth < 2 || depth == 2 && hasSubdirectories(key[:end]); depth++ {
+		from := max(end, 1)
+		slash := bytes.IndexByte(key[from:], '/')
+		if slash < 0 {
+			if depth == 0 || isKubernetes(key) { // A list of Kubernetes may leave out the last slash.
+				return key
+			}
+			break
+		}
+		end = from + slash + 1
+	}
+	return key[:end]
+}
+
+// kubernetesPrefixes are the usual values of --etcd-prefix. A log has no values that could prove more.
+var kubernetesPrefixes = []string{"/registry/", "/kubernetes.io/", "/openshift.io/"}
+
+func isKubernetes(key []byte) bool {
+	return slices.ContainsFunc(kubernetesPrefixes, func(p string) bool { return bytes.HasPrefix(key, []byte(p)) })
+}
+
+// hasSubdirectories reports whether a directory of Kubernetes holds several resources.
+func hasSubdirectories(prefix []byte) bool {
+	if !isKubernetes(prefix) {
+		return false
+	}
+	_, directory, _ := bytes.Cut(prefix[1:], []byte("/"))
+	return bytes.IndexByte(directory, '.') >= 0 || string(directory) == "services/" || string(directory) == "oauth/"
+}
+
+// nameOf returns the resource that is stored under a prefix, as kubectl calls it, or the prefix.
+func nameOf(prefix string) string {
+	if !isKubernetes([]byte(prefix)) {
+		return prefix
+	}
+	_, directory, _ := strings.Cut(strings.TrimSuffix(prefix[1:], "/"), "/")
+
+	if resource, ok := kubernetes.BuiltIn(directory, ""); ok {
+		return resource.String()
+	}
+	if group, name, ok := strings.Cut(directory, "/"); ok && name != "" && strings.Contains(group, ".") {
+		return kubernetes.Resource{Name: name, Group: group}.String()
+	}
+	return prefix
+}
+
+// tally counts things that take time.
+type tally struct {
+	n       int64
+	sum     float64 // seconds, because a Duration can overflow
+	longest time.Duration
+}
+
+func (t *tally) add(d time.Duration) { t.merge(tally{n: 1, sum: d.Seconds(), longest: d}) }
+
+func (t tally) mean() float64 { return t.sum / float64(max(1, t.n)) }
+
+func (t *tally) merge(other tally) {
+	t.n, t.sum, t.longest = t.n+other.n, t.sum+other.sum, max(t.longest, other.longest)
+}

@@ -1,0 +1,135 @@
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+)
+
+// The meanings of a failure that mentions etcd and has none of the known phrases.
+var (
+	someTimeout = meaning{runbook: "platforms", text: "Another program names a timeout in a line about etcd: something did not answer in time. That does not say why: " +
+		"etcd may be slow, unreachable or without a quorum, or the fault may be in a proxy, the gRPC gateway or that program."}
+	someRefusal = meaning{runbook: "platforms", text: "Another program says in a line about etcd that something was refused. If it was a connection, the member is down, the address is wrong, or a firewall rejects it."}
+	someTLS     = meaning{runbook: "platforms", text: "Another program names TLS or a certificate in a failure about etcd. The usual reasons are a missing or wrong CA, certificate or key, or TLS on only one side."}
+	noRule      = meaning{runbook: "platforms", text: "Another program reports a failure that mentions etcd. There is no rule for it, and it does not show whether etcd is at fault."}
+)
+
+// addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
+func (a *Analysis) addOtherLine(line, message []byte) bool {
+	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
+	m := cmp.Or(meaningOf(line, aboutEtcd), pastedProblem(line))
+	if m != nil && m.alone && (a.sequence > 0 || containsAny(line, `":`, `",`)) {
+		return false
+	}
+
+	// Only the message counts here, or every error on a host with etcd in its name would.
+	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isPieceOfJSON(message)
+	if general {
+		m = generalMeaning(message)
+	}
+	if m == nil {
+		return false
+	}
+
+	r := a.clientErrors[m.text]
+	if r == nil {
+		r = &repeats{meaning: m, quote: quoteLine(line), variants: map[string]*repeats{}}
+		a.clientErrors[m.text] = r
+	}
+	r.count++
+	if general {
+		r.addVariant(line, message)
+	}
+	return true
+}
+
+// addVariant counts the lines together that differ only in their numbers.
+func (r *repeats) addVariant(line, message []byte) {
+	key := make([]byte, 0, maxText)
+	for _, c := range message[:min(len(message), 2*maxText)] {
+		if c > '9' && (c < 'a' || c > 'f') { // IDs are hexadecimal.
+			key = append(key, c)
+		}
+	}
+
+	if v := r.variants[string(key)]; v != nil {
+		v.count++
+	} else if len(r.variants) < maxWarnings {
+		r.variants[string(key)] = &repeats{quote: quoteLine(line), count: 1}
+	}
+}
+
+// quoteLine shortens a long line in its middle, because the error is at the end.
+func quoteLine(line []byte) string {
+	text := strings.TrimSpace(logging.MaskedQuote(string(line)))
+	if len(text) > 2*maxText {
+		text = text[:maxText] + " ... " + text[len(text)-maxText:]
+	}
+	return strings.ToValidUTF8(text, "")
+}
+
+func mentionsEtcd(text []byte) bool {
+	return containsAny(text, "etcd", "Etcd", "ETCD", ":2379", ":2380", "retrying of unary invoker")
+}
+
+// isPieceOfJSON recognises a part of a wrapped or indented entry, which must count as not understood.
+func isPieceOfJSON(text []byte) bool {
+	before, _, _ := bytes.Cut(text, []byte("{"))
+	return containsAny(before, `":"`) || hasPrefix(bytes.TrimSpace(before), `"`) && containsAny(before, `": `)
+}
+
+var klogLevel = regexp.MustCompile(`\b([IWEF])\d{4} \d\d:`)
+
+// generalMeaning returns what the words of a line mean, or nil if it reports no failure.
+func generalMeaning(message []byte) *meaning {
+	head, level := message[:min(len(message), 64)], ""
+	if match := klogLevel.FindSubmatch(head); match != nil {
+		level = string(match[1])
+	}
+	text := bytes.ToLower(message)
+	timeout := hasWord(text, "timeout", "timed out", "deadline", "etimedout")
+	refused := hasWord(text, "refused", "econnrefused")
+
+	// Lines of information name timeouts and errors among their settings, but k3s also logs failures as such.
+	informs := level == "I" || hasWord(text[:min(len(text), 64)], "info", "debug")
+	failed := level == "E" || level == "F" || refused ||
+		hasWord(text, "failed", "failure", "unable", "cannot", "can't", "could not", "couldn't", "unhealthy", "not healthy", "timed out") ||
+		!informs && (timeout || containsAny(message, "Error", "Exception", "ERRO[", "FATA[", "/FAILURE") || hasWord(text, "error", "err", "fatal", "panic", "crit", "critical", "emerg"))
+
+	switch {
+	case !failed:
+		return nil
+	case timeout:
+		return &someTimeout
+	case refused:
+		return &someRefusal
+	case hasWord(text, "tls", "ssl", "certificate", "handshake"):
+		return &someTLS
+	}
+	return &noRule
+}
+
+// hasWord reports whether text, in lower case, has one of the words outside the names of flags, settings and files.
+func hasWord(text []byte, words ...string) bool {
+	joins := func(i int, marks string) bool {
+		return i >= 0 && i < len(text) && ('a' <= text[i] && text[i] <= 'z' || strings.IndexByte(marks, text[i]) >= 0)
+	}
+	for _, word := range words {
+		for from := 0; ; {
+			i := bytes.Index(text[from:], []byte(word))
+			if i < 0 {
+				break
+			}
+			before := from + i - 1
+			from += i + len(word)
+			if !joins(before, "-_./") && !joins(from, "-_=/") {
+				return true
+			}
+		}
+	}
+	return false
+}

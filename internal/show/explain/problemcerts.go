@@ -1,0 +1,87 @@
+package explain
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+)
+
+const (
+	certificateRejected = "certificate_rejected"
+	certificateSteps    = "tasks#members-reject-certificates"
+
+	// fewRejections can come from a person or a scanner. Peers retry several times a second.
+	fewRejections = 2
+)
+
+// betweenPeers reports whether a line about a certificate concerns a connection between members.
+func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
+	switch {
+	case containsAny(text, "client endpoint", "grpc: "):
+		return false
+	case containsAny(e.Message, "peer", "prober", "cluster response"), containsAny(text, "does not match any of DNSNames"):
+		return true
+	}
+
+	// Older releases do not name the port, but they accept no client until they are ready.
+	return m.startedAt.sequence > 0 && !m.serving
+}
+
+// keepsFromJoining reports whether p is why the member of other could not ask its peers for the member list.
+func (p *problem) keepsFromJoining(other *problem) bool {
+	return p.ofPeers > 0 && other.typ.kind == "cannot_join" && strings.Contains(other.quote, "cannot fetch cluster info") && p.near(other)
+}
+
+// givesReasonFor reports whether p says why the certificates in other were rejected.
+func (p *problem) givesReasonFor(other *problem) bool {
+	return p.ofPeers > 0 && !p.typ.vague && other.ofPeers > 0 && other.typ.vague && p.near(other)
+}
+
+// near reports whether two problems of one member ended at about the same time.
+func (p *problem) near(other *problem) bool {
+	return p.member.resolved() == other.member.resolved() && p.last.at.Sub(other.last.at).Abs() < time.Minute
+}
+
+// separates reports whether the members still rejected each other when the log ended.
+func (p *problem) separates() bool {
+	return p.ofPeers > fewRejections && p.member.resolved().lastAt.Sub(p.last.at) < time.Minute
+}
+
+// explainedByCertificates reports whether f is about elections or waits of unknown cause, during
+// all of which members rejected each other.
+func (a *Analysis) explainedByCertificates(f Finding) bool {
+	const margin = 15 * time.Second
+
+	var from, to time.Time
+	for _, p := range a.problems {
+		if p.ofPeers > fewRejections {
+			from, to = earliest(from, p.from), latest(to, p.last.at)
+		}
+	}
+	return f.Kind == string(cause.Unknown) && !to.IsZero() && !strings.Contains(f.Text, " took up to ") &&
+		f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
+}
+
+var (
+	callerNotNamed = regexp.MustCompile(`"([^"]+)" does not match any of DNSNames \[([^\]]+)\]`)
+	serverNotNamed = regexp.MustCompile(`certificate is valid for (.+), not ([\w.:-]+)`)
+)
+
+// certificateDetails returns the sentences that follow the text of a problem with certificates.
+func (p *problem) certificateDetails(all []*problem) (text string) {
+	line := strings.ReplaceAll(printable(p.quote), `\"`, `"`)
+	if m := callerNotNamed.FindStringSubmatch(line); m != nil {
+		text = " The certificate of " + m[1] + " has the host names " + strings.NewReplacer(`" "`, ", ", `"`, "").Replace(m[2]) + "."
+	} else if m := serverNotNamed.FindStringSubmatch(line); m != nil {
+		text = " The certificate of " + m[2] + " names " + m[1] + "."
+	}
+
+	if slices.ContainsFunc(all, p.keepsFromJoining) {
+		text += " That is why the member cannot join."
+	}
+	return text
+}

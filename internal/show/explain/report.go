@@ -1,0 +1,302 @@
+package explain
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+)
+
+// StandardInput is the name of the log that is not a file.
+const StandardInput = "standard input"
+
+// Report is the result. All text in it is safe to print, on one line.
+type Report struct {
+	Summary  string    `json:"summary"`
+	Unread   string    `json:"unread,omitempty"` // set if most of the input was not understood
+	Findings []Finding `json:"findings"`         // the most important first
+	From     time.Time `json:"from,omitzero"`
+	To       time.Time `json:"to,omitzero"`
+	Members  []Member  `json:"members"`
+	Timeline []Event   `json:"timeline"`
+
+	Expensive []Requests `json:"expensive_requests"`
+	Victims   []Requests `json:"waiting_requests"`
+
+	Warnings []Warning `json:"warnings"`
+
+	Inputs []Input  `json:"inputs"`
+	Notes  []string `json:"notes"`
+}
+
+// Finding is a cause of slowness, or a problem that etcd has named.
+type Finding struct {
+	Kind    string    `json:"kind"`             // a cause.Kind, or that of a problemType
+	Member  string    `json:"member,omitempty"` // empty for the whole cluster
+	Text    string    `json:"text"`
+	From    time.Time `json:"from,omitzero"`
+	To      time.Time `json:"to,omitzero"`
+	Figures []string  `json:"figures"`
+	Next    Step      `json:"next"`
+	Runbook string    `json:"runbook,omitempty"` // a URL
+
+	harmless bool
+}
+
+// Step is what to do next.
+type Step struct {
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"`
+}
+
+// Member is a member whose log was read.
+type Member struct {
+	Label   string `json:"label"`
+	ID      string `json:"id,omitempty"`
+	Version string `json:"version,omitempty"`
+	Lines   int64  `json:"lines"`
+}
+
+// Event is a row of the timeline.
+type Event struct {
+	From           time.Time `json:"from,omitzero"`
+	To             time.Time `json:"to,omitzero"`
+	Member         string    `json:"member"`
+	Kind           string    `json:"kind"`
+	Text           string    `json:"text"`
+	Count          int64     `json:"count"`
+	LongestSeconds float64   `json:"longest_seconds,omitempty"`
+}
+
+// Requests are the slow requests of one kind for one prefix or Kubernetes resource.
+type Requests struct {
+	Group          string   `json:"group"`
+	Operation      string   `json:"operation"`
+	Count          int64    `json:"count"`
+	TotalSeconds   float64  `json:"total_seconds"`
+	LongestSeconds float64  `json:"longest_seconds"`
+	LargestBytes   int64    `json:"largest_bytes,omitempty"`
+	MostKeys       int64    `json:"most_keys,omitempty"`
+	Callers        []Caller `json:"callers"`
+}
+
+// Caller is the address from which requests came.
+type Caller struct {
+	Address string `json:"address"`
+	Count   int64  `json:"count"`
+}
+
+// Input is a file that was read.
+type Input struct {
+	Name  string         `json:"name"`
+	Lines etcdlog.Counts `json:"lines"`
+	Error string         `json:"error,omitempty"` // why its end could not be read
+}
+
+// Report ends the analysis. It fails if no line was of etcd or about it, because nothing is known then.
+func (a *Analysis) Report() (Report, error) {
+	if a.sequence == 0 && len(a.clientErrors) == 0 {
+		return Report{}, a.nothingRead()
+	}
+
+	r := Report{From: a.from, To: a.to, Inputs: a.inputs, Members: []Member{}}
+	for _, m := range a.members.all {
+		for m.recent.len > 0 {
+			a.finishOldest(m)
+		}
+		if !m.defrag.at.IsZero() { // The log ends during a defragmentation.
+			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defrag.at)))
+		}
+	}
+	for _, m := range a.members.labelled() {
+		r.Members = append(r.Members, Member{Label: m.label, ID: printable(m.id), Version: printable(m.version), Lines: m.lines})
+	}
+	r.Expensive, r.Victims = a.reportGroups(true), a.reportGroups(false)
+
+	urgent, minor := a.reportProblems()
+	named, unknown := a.reportCauses()
+	unknown = append(slices.DeleteFunc(unknown, a.explainedByCertificates), a.reportClientErrors()...)
+	r.Findings = slices.Concat([]Finding{}, urgent, named, minor, unknown)
+	r.Findings = append([]Finding{}, r.Findings[:min(len(r.Findings), shownFindings)]...)
+	r.Timeline = a.reportTimeline()
+	r.Notes = a.notes(r, len(urgent)+len(named)+len(minor)+len(unknown))
+
+	a.summarize(&r)
+	return r, nil
+}
+
+// summarize never calls a log quiet that has open warnings or was not read.
+func (a *Analysis) summarize(r *Report) {
+	var open int64
+	r.Warnings, open = a.reportWarnings()
+	lines := r.lines()
+	r.Summary = "No slow request, stall or failure is in the " + count(lines.Etcd, "line") + " of etcd."
+	if open > 0 {
+		r.Summary = "No slow request or stall is in the log, but " + count(open, "line") + " with a warning or error that may matter: see below."
+	}
+	if n := r.restarts(); n > 0 {
+		r.Summary += " The timeline has " + count(n, "restart") + " of a member, during which its clients get errors."
+	}
+	if skipped := lines.NotUnderstood + lines.TooLong; skipped > 0 {
+		r.Summary += " Nothing is known about " + count(skipped, "other line") + "."
+	}
+	if slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Error != "" || in.Lines.Etcd == 0 }) {
+		r.Summary += " A part of the input could not be used: see the notes."
+	}
+
+	// Harmless errors of clients come last, so if one is first, there is no other finding.
+	harmless := len(r.Findings) > 0 && r.Findings[0].harmless
+	if len(r.Findings) > 0 && (!harmless || lines.Etcd == 0) {
+		r.Summary = r.Findings[0].Text
+	}
+
+	if unread := lines.NotUnderstood + lines.TooLong + lines.CutOff; (lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total() || lines.TooLong > lines.Etcd {
+		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.", unread, count(lines.Total(), "line"), oneEntryALine)
+		if len(r.Findings) == 0 {
+			r.Summary = r.Unread
+		}
+	}
+}
+
+// longestPaste is how many lines may surround the error of a client, as its stack trace does.
+const longestPaste = 50
+
+const oneEntryALine = "each entry must be whole, on one line of at most 1 MiB: save the log without a pager or terminal, and pass indented JSON through jq -c"
+
+func (a *Analysis) nothingRead() error {
+	var all []error
+	for _, in := range a.inputs {
+		switch {
+		case in.Error != "":
+			all = append(all, fmt.Errorf("%s: no line of etcd before this error: %s", in.Name, in.Error))
+		case in.Lines.Total() == 0:
+			all = append(all, fmt.Errorf("%s is empty", in.Name))
+		default:
+			all = append(all, fmt.Errorf("%s has no line of etcd: %s", in.Name, describeLines(in.Lines)))
+			if in.Lines.NotUnderstood+in.Lines.TooLong > 0 {
+				all = append(all, errors.New(oneEntryALine))
+			}
+		}
+	}
+	return errors.Join(append(all, errors.New("if this is the log of a client, give explain that of etcd for the same time. "+
+		"etcd logs to standard error, so a pipe may need 2>&1; journalctl may need sudo, or another unit than etcd"))...)
+}
+
+// restarts counts the starts of members that were seen running before. etcd 3.4 logs its start only
+// after its first election, so an event just before a start does not show that.
+func (r Report) restarts() (n int64) {
+	first, ran := map[string]time.Time{}, map[string]bool{}
+	for _, e := range r.Timeline {
+		if _, seen := first[e.Member]; !seen {
+			first[e.Member] = e.From
+		}
+
+		if e.Kind == started.kind {
+			n += e.Count - 1
+			if ran[e.Member] || e.From.Sub(first[e.Member]) > time.Minute {
+				n++
+			}
+		}
+		ran[e.Member] = ran[e.Member] || e.Kind == started.kind || e.Kind == stopped.kind
+	}
+	return n
+}
+
+// lines adds up the counts of all inputs.
+func (r Report) lines() (sum etcdlog.Counts) {
+	for _, in := range r.Inputs {
+		sum.Etcd += in.Lines.Etcd
+		sum.OtherPrograms += in.Lines.OtherPrograms
+		sum.NotUnderstood += in.Lines.NotUnderstood
+		sum.TooLong += in.Lines.TooLong
+		sum.CutOff += in.Lines.CutOff
+		sum.WithoutZone += in.Lines.WithoutZone
+	}
+	return sum
+}
+
+const (
+	shownFindings = 8
+	shownGroups   = 10
+)
+
+// reportGroups returns the groups that took most time, and the rest added up by operation.
+func (a *Analysis) reportGroups(worked bool) []Requests {
+	byName := map[[2]string]*group{} // Several prefixes can be one resource.
+	rows := func() []*group {
+		return slices.SortedFunc(maps.Values(byName), func(a, b *group) int {
+			return cmp.Or(heavierFirst(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
+		})
+	}
+	addTo := func(name string, g *group) {
+		key := [2]string{name, string(g.op)}
+		if byName[key] == nil {
+			byName[key] = &group{name: name, op: g.op}
+		}
+		byName[key].absorb(g)
+	}
+
+	for _, g := range a.groups.byName {
+		if g.worked == worked {
+			addTo(g.name, g)
+		}
+	}
+	for i, g := range rows() {
+		if i >= shownGroups && g.name != others {
+			delete(byName, [2]string{g.name, string(g.op)})
+			addTo(others, g)
+		}
+	}
+
+	all := []Requests{}
+	for _, g := range rows() {
+		callers := []Caller{}
+		for address, n := range g.callers {
+			callers = append(callers, Caller{Address: printable(address), Count: n})
+		}
+		slices.SortFunc(callers, func(a, b Caller) int { return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Address, b.Address)) })
+
+		all = append(all, Requests{
+			Group: printable(g.name), Operation: string(g.op), Count: g.took.n, TotalSeconds: g.took.sum,
+			LongestSeconds: g.took.longest.Seconds(), LargestBytes: g.bytes, MostKeys: g.keys, Callers: callers,
+		})
+	}
+	return all
+}
+
+// notes says what the report cannot show.
+func (a *Analysis) notes(r Report, findings int) []string {
+	notes := []string{}
+	add := func(when bool, text string) {
+		if when {
+			notes = append(notes, text)
+		}
+	}
+
+	for _, in := range a.inputs {
+		add(in.Error != "", fmt.Sprintf("%s could not be read to its end: %s.", in.Name, in.Error))
+		add(in.Lines.Etcd == 0, in.Name+" is not a log of etcd itself, so it does not show the state of the members.")
+		add(in.Lines.Exported > 0, "The labels in "+in.Name+" were not read, so members may be mixed up. Export one file for each member.")
+	}
+	add(a.members.overflow, fmt.Sprintf("Only %d members are told apart; the last one has the lines of the others.", maxMembers))
+	add(findings > len(r.Findings), count(int64(findings-len(r.Findings)), "less important finding")+" did not fit.")
+	add(a.timeline.dropped > 0, count(a.timeline.dropped, "event")+" did not fit into the timeline.")
+	add(a.periods.width > episodeLength*firstWidth, fmt.Sprintf("The log is so long that it was judged in periods of %s. A shorter part gives a more exact answer.",
+		time.Duration(a.periods.width)*time.Second))
+	add(r.lines().WithoutZone > 0, "Some times have no zone in the log. They are shown as they are, and merged as if they were UTC.")
+
+	hasRequests := len(r.Expensive)+len(r.Victims) > 0
+	hasCallers := slices.ContainsFunc(slices.Concat(r.Expensive, r.Victims), func(g Requests) bool { return len(g.Callers) > 0 })
+	add(a.sampled, "etcd has sampled this log: of more than 100 equal messages in a second, it writes every hundredth. The counts are too low.")
+	add(hasRequests && !a.sampled, "etcd logs only requests of more than 100 ms, and samples frequent messages, so the counts are lower bounds.")
+	add(hasCallers, "Callers are logged from 300 ms. On Kubernetes they are the API servers, whose audit log has the client; for HTTP clients, it is etcd itself.")
+
+	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return strings.HasPrefix(m.Version, "3.7") })
+	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes uses for lists from 1.37: large reads may be missing here.")
+	return notes
+}

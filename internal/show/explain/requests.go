@@ -1,0 +1,253 @@
+package explain
+
+import (
+	"bytes"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+)
+
+// operation is a kind of request. The values appear in JSON.
+type operation string
+
+const (
+	opRead   operation = "read"
+	opWrite  operation = "write"
+	opDelete operation = "delete"
+	opOther  operation = "other" // leases, logins, compactions
+)
+
+// lineKind is one of the three lines that etcd may log about a request.
+type lineKind uint8
+
+const (
+	applyLine lineKind = 1 << iota // from 100 ms; for a write, it covers only the apply, on every member
+	traceLine                      // from 100 ms, with the steps
+	statsLine                      // from 300 ms, with the caller
+)
+
+// request is what the lines about one request say.
+type request struct {
+	lines lineKind
+	op    operation
+	isTxn bool
+	key   []byte
+	end   time.Time
+	took  time.Duration
+
+	caller   []byte
+	bytes    int64 // of the response to a read, or of the values of a write
+	keys     int64 // returned, counted or deleted
+	revision int64
+
+	applying time.Duration // how long a write was applied, if that was slow
+	steps    steps
+
+	// Since etcd 3.7, all traces have the same message, and so are sampled like other frequent lines.
+	sampleable bool
+	unlogged   int // the requests like this one that sampling has left out
+}
+
+// addRequestLine takes a line about a request, and reports whether it is one.
+func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
+	r := request{end: e.Time}
+	switch {
+	case string(e.Message) == "apply request took too long":
+		r.readApply(e)
+		a.addErrorOfRequest(m, e)
+	case string(e.Message) == "request stats":
+		r.readStats(e)
+	case string(e.Message) == "trace":
+		a.newTrace, r.sampleable = true, true
+		r.readTrace(e, e.Text("operation"))
+	case bytes.HasPrefix(e.Message, []byte("trace[")):
+		_, name, _ := bytes.Cut(e.Message, []byte("] "))
+		r.readTrace(e, name)
+	default:
+		return false
+	}
+
+	// At level debug, etcd logs the statistics of all requests.
+	if r.lines != 0 && (r.lines != statsLine || e.Level >= etcdlog.Warn) {
+		a.join(m, &r)
+	}
+	return true
+}
+
+func (r *request) readApply(e *etcdlog.Entry) {
+	content, response := e.Text("request"), e.Text("response")
+	r.lines, r.took, r.key = applyLine, e.Duration("took"), firstKey(content)
+	r.keys = numberAfter(response, "range_response_count:")
+
+	// A request that went through raft has a header.
+	if !bytes.HasPrefix(content, []byte("header:")) && len(content) > 0 {
+		r.op, r.bytes = opRead, numberAfter(response, "size:")
+		r.isTxn = bytes.HasPrefix(content, []byte("compare:")) || bytes.HasPrefix(content, []byte("success:"))
+		return
+	}
+
+	r.applying, r.bytes = r.took, numberAfter(content, "value_size:")
+	r.isTxn = bytes.Contains(content, []byte(" txn:"))
+	r.op = writeOperation(content)
+	if r.isTxn && r.op == opOther {
+		r.op, r.bytes = opRead, numberAfter(response, "size:")
+	}
+}
+
+func (r *request) readStats(e *etcdlog.Entry) {
+	content, method := e.Text("request content"), e.Text("response type")
+	r.lines, r.took, r.key = statsLine, e.Duration("time spent"), firstKey(content)
+	r.caller, r.keys = e.Text("remote"), e.Number("response count")
+
+	switch string(method[bytes.LastIndexByte(method, '/')+1:]) {
+	case "Range":
+		r.op = opRead
+	case "Put":
+		r.op = opWrite
+	case "DeleteRange":
+		r.op = opDelete
+	case "Txn":
+		r.op, r.isTxn = writeOperation(content), true
+		if r.op == opOther {
+			r.op = opRead
+		}
+	case "Defragment", "Snapshot", "Hash", "HashKV": // They are slow by nature, and delay others in the same log.
+		r.lines = 0
+	default:
+		r.op = opOther
+	}
+
+	r.bytes = numberAfter(content, "value_size:")
+	if r.op == opRead {
+		r.bytes = e.Number("response size")
+	}
+}
+
+func (r *request) readTrace(e *etcdlog.Entry, name []byte) {
+	detail := e.Text("detail")
+	switch string(name) {
+	case "range":
+		r.op, r.key, r.keys = opRead, valueAfter(detail, "range_begin:"), numberAfter(detail, "response_count:")
+	case "put":
+		r.op, r.key, r.bytes = opWrite, valueAfter(detail, "key:"), numberAfter(detail, "req_size:")
+	case "delete_range":
+		r.op, r.key = opDelete, valueAfter(detail, "key:")
+	case "transaction":
+		r.op, r.isTxn = opWrite, true
+		if bytes.Contains(detail, []byte("read_only:true")) {
+			r.op = opRead
+		}
+	default: // The others, such as linearizableReadLoop, are not requests of clients.
+		return
+	}
+
+	r.lines, r.took, r.revision = traceLine, e.Duration("duration"), numberAfter(detail, "response_revision:")
+	r.steps = readSteps(e.Raw("steps"))
+}
+
+func writeOperation(content []byte) operation {
+	switch {
+	case bytes.Contains(content, []byte("put:")):
+		return opWrite
+	case bytes.Contains(content, []byte("delete_range:")):
+		return opDelete
+	}
+	return opOther
+}
+
+// steps adds up the steps of a trace by what they can wait for.
+type steps struct {
+	raft      time.Duration // for the disk, the network, the leader or earlier requests
+	store     time.Duration // reads the index or the database, after waiting for their locks
+	computing time.Duration // needs nothing but the CPU
+}
+
+// readSteps reads a list of "'name' {fields} (duration: 1ms)".
+func readSteps(list []byte) (s steps) {
+	for {
+		step, rest, found := bytes.Cut(list, []byte("(duration: "))
+		if !found {
+			return s
+		}
+		var duration []byte
+		duration, list, _ = bytes.Cut(rest, []byte(")"))
+		_, name, _ := bytes.Cut(step, []byte("'"))
+		name, _, _ = bytes.Cut(name, []byte("'"))
+
+		switch took := etcdlog.ParseDuration(duration); string(name) {
+		case "agreement among raft nodes before linearized reading", "process raft request":
+			s.raft += took
+		case "filter and sort the key-value pairs", "assemble the response", "marshal mvccpb.KeyValue":
+			s.computing += took
+		default:
+			s.store += took
+		}
+	}
+}
+
+// firstKey returns the first key in the text form of a request.
+func firstKey(content []byte) []byte {
+	start := bytes.Index(content, []byte(`key:"`))
+	if start < 0 {
+		return nil
+	}
+	quoted := content[start+len("key:"):]
+
+	key, _, _ := bytes.Cut(quoted[1:], []byte(`"`))
+	if bytes.IndexByte(key, '\\') < 0 {
+		return key
+	}
+	if whole, err := strconv.QuotedPrefix(string(quoted)); err == nil {
+		text, _ := strconv.Unquote(whole) // QuotedPrefix has checked it.
+		return []byte(text)
+	}
+	return key
+}
+
+func numberAfter(text []byte, name string) int64 {
+	_, rest, _ := bytes.Cut(text, []byte(name))
+	return etcdlog.LeadingNumber(rest)
+}
+
+// valueAfter returns a field of "{name:value; name:value; }".
+func valueAfter(detail []byte, name string) []byte {
+	_, rest, _ := bytes.Cut(detail, []byte(name))
+	value, _, _ := bytes.Cut(rest, []byte("; "))
+	return value
+}
+
+// hostOf returns the address of a caller without its port, which changes with every connection.
+func hostOf(remote []byte) string {
+	host, _, err := net.SplitHostPort(string(remote))
+	if err != nil {
+		return string(remote)
+	}
+	return host
+}
+
+// Sizes from which a request is work for etcd. A smaller one takes a few milliseconds.
+const (
+	largeBytes = 1 << 20
+	manyKeys   = 1000
+
+	// A read that returns this much takes longer than others, but not 100 ms by itself.
+	sizeableBytes = 256 << 10
+)
+
+// worked reports whether the request was slow because of what it asked for, not because it waited.
+func (r *request) worked() bool {
+	own := r.took - r.steps.raft
+	if r.op != opRead {
+		own = r.applying // The step of a write in raft includes its apply.
+	}
+
+	// Even a busy machine handles a megabyte in a second, or 5,000 keys. A request that took longer than
+	// that has waited for a lock or for the CPU.
+	if own.Seconds() > float64(r.bytes)/1e6+float64(r.keys)/5000 {
+		return false
+	}
+	large := r.bytes >= largeBytes || r.keys >= manyKeys
+	return large && (own >= 100*time.Millisecond || own >= r.took/3) || r.bytes >= sizeableBytes && own >= r.took*3/4
+}

@@ -1,0 +1,247 @@
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+)
+
+// eventType is something that can happen to a member.
+type eventType struct {
+	kind string // appears in JSON
+	text string // %s is the peer or the problem
+	rank int    // If the timeline is too long, the highest numbers are left out first.
+}
+
+var (
+	problemEvent = &eventType{kind: "problem", text: "logs a problem (%s)"}
+	started      = &eventType{kind: "start", text: "starts", rank: 1}
+	stopped      = &eventType{kind: "stop", text: "is told to stop", rank: 1}
+	becameLeader = &eventType{kind: "election", text: "becomes the leader", rank: 1}
+	newLeader    = &eventType{kind: "election", text: "follows %s", rank: 2}
+	lostLeader   = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
+	steppedDown  = &eventType{kind: "election", text: "steps down, because it cannot reach a quorum", rank: 1}
+	campaigned   = &eventType{kind: "election", text: "calls an election", rank: 2}
+	askedForVote = &eventType{kind: "election"} // It is counted, but not shown.
+	memberGone   = &eventType{kind: "membership", text: "removes the member %s", rank: 2}
+	slowSync     = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
+	lateBeat     = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
+	slowRequests = &eventType{kind: "slow_requests", text: "logs a slow request", rank: 2}
+	peerLost     = &eventType{kind: "peer", text: "cannot reach %s", rank: 2}
+	peerFull     = &eventType{kind: "peer", text: "drops messages for %s, whose queue is full", rank: 3}
+	defragmented = &eventType{kind: "defragmentation", text: "defragments its database", rank: 1}
+	compacted    = &eventType{kind: "compaction", text: "compacts its history", rank: 4}
+	snapshotOut  = &eventType{kind: "snapshot", text: "sends a snapshot", rank: 3}
+	snapshotIn   = &eventType{kind: "snapshot", text: "replaces its database with a snapshot of the leader", rank: 2}
+)
+
+// addEvent takes a line that is not about a request.
+func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
+	note := func(t *eventType, peer []byte, took time.Duration) *signs {
+		a.timeline.add(event{eventKey: eventKey{t, m, clip(peer)}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
+		return a.periods.at(m, e.Time)
+	}
+
+	switch message, _, _ := bytes.Cut(e.Message, []byte(";")); string(message) {
+	case "slow fdatasync":
+		note(slowSync, nil, e.Duration("took")).syncs.add(e.Duration("took"))
+	case "leader failed to send out heartbeat on time", "failed to send out heartbeat on time":
+		note(lateBeat, nil, e.Duration("exceeded-duration")).heartbeats.add(e.Duration("exceeded-duration"))
+
+	case "starting an etcd server":
+		m.defrag, m.startedAt = moment{}, moment{e.Time, a.sequence}
+		note(started, nil, 0).restarts++
+	case "received signal":
+		note(stopped, nil, 0).restarts++
+	case "ready to serve client requests":
+		m.readyAt = moment{e.Time, a.sequence}
+	case "removed member":
+		note(memberGone, e.Text("removed-remote-peer-id"), 0)
+
+	case "defragmenting":
+		m.defrag = moment{e.Time, a.sequence}
+	case "finished defragmenting directory":
+		took := e.Duration("took")
+		if took == 0 && !m.defrag.at.IsZero() { // etcd 3.4's text does not have the duration.
+			took = max(0, e.Time.Sub(m.defrag.at))
+		}
+		m.defrag = moment{}
+		note(defragmented, nil, took).defrags.add(took)
+	case "finished scheduled compaction":
+		note(compacted, nil, e.Duration("took")).compactions.add(e.Duration("took"))
+	case "sending database snapshot", "sending database snapshot to client":
+		note(snapshotOut, nil, 0)
+	case "applied snapshot":
+		note(snapshotIn, nil, 0)
+
+	case "peer became inactive", "peer became inactive (message send to peer failed)", "prober detected unhealthy status":
+		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // A line has one of them.
+		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
+	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
+		note(peerFull, e.Text("remote-peer-id"), 0).dropped++
+
+	default:
+		a.members.learnFromRaft(m, e.Message)
+		switch t, peer := raftEvent(e.Message); {
+		case t == lostLeader, t == campaigned, t == steppedDown:
+			note(t, peer, 0).elections++
+		case t == askedForVote:
+			s := a.periods.at(m, e.Time)
+			s.elections = max(s.elections, 1)
+		case t != nil:
+			note(t, peer, 0)
+		case bytes.HasPrefix(message, []byte("waiting for ReadIndex response")), bytes.HasPrefix(message, []byte("timed out waiting for read index")):
+			a.periods.at(m, e.Time).readIndex++
+		}
+	}
+}
+
+// raftEvent reads the messages of raft, which have no fields.
+func raftEvent(message []byte) (t *eventType, peer []byte) {
+	if !bytes.Contains(message, []byte(" term ")) && !bytes.Contains(message, []byte("stepped down")) {
+		return nil, nil
+	}
+	text := string(message)
+	words := strings.Fields(strings.TrimPrefix(text[:min(len(text), maxText)], "raft.node: "))
+
+	switch {
+	case strings.Contains(text, " became leader at term "):
+		return becameLeader, nil
+	case strings.Contains(text, " is starting a new election at term "):
+		return campaigned, nil
+	case strings.Contains(text, " sent MsgVote request to "), strings.Contains(text, " sent MsgPreVote request to "):
+		return askedForVote, nil
+	case strings.Contains(text, "stepped down to follower since quorum is not active"):
+		return steppedDown, nil
+	case len(words) < 7:
+	case words[1] == "lost" && words[2] == "leader":
+		return lostLeader, []byte(words[3])
+	case words[1] == "elected" && words[3] != words[0]:
+		return newLeader, []byte(words[3])
+	case words[1] == "changed" && words[6] != words[0]:
+		return newLeader, []byte(words[6])
+	}
+	return nil, nil
+}
+
+// learnFromRaft takes the ID of a member from "raft.node: ID ...", if no other line has had it.
+func (ms *members) learnFromRaft(m *member, message []byte) {
+	rest, ok := bytes.CutPrefix(message, []byte("raft.node: "))
+	id, _, _ := bytes.Cut(rest, []byte(" "))
+	if ok && m.id == "" && len(id) <= maxID && ms.withID(string(id)) == nil {
+		m.id = string(id)
+	}
+}
+
+type eventKey struct {
+	typ    *eventType
+	member *member
+	peer   string
+}
+
+// event is something that happened once, or several times in a row.
+type event struct {
+	eventKey
+
+	from, to time.Time
+	took     tally
+}
+
+const (
+	maxEvents   = 8192 // while reading
+	shownEvents = 60
+	firstGap    = 30 * time.Second
+)
+
+// timeline folds equal events that are close to each other. The longer it gets, the further apart
+// they may be.
+type timeline struct {
+	events  []event
+	gap     time.Duration
+	dropped int64
+}
+
+func (t *timeline) add(e event) {
+	for i := len(t.events) - 1; i >= max(0, len(t.events)-16); i-- {
+		if t.events[i].absorb(e, max(t.gap, firstGap)) {
+			return
+		}
+	}
+
+	t.events = append(t.events, e)
+	if len(t.events) >= maxEvents {
+		t.shorten(maxEvents / 2)
+	}
+}
+
+func (e *event) absorb(other event, gap time.Duration) bool {
+	if e.eventKey != other.eventKey || other.from.Sub(e.to) > gap || e.from.Sub(other.to) > gap {
+		return false
+	}
+	e.from, e.to = earliest(e.from, other.from), latest(e.to, other.to)
+	e.took.merge(other.took)
+	return true
+}
+
+// shorten folds the events until at most limit are left, and sorts them by time. If folding is not
+// enough, it drops the least important and oldest.
+func (t *timeline) shorten(limit int) {
+	const widestGap = 365 * 24 * time.Hour
+	byTime := func(a, b event) int { return a.from.Compare(b.from) }
+	slices.SortStableFunc(t.events, byTime)
+
+	t.gap = max(t.gap, firstGap)
+	for t.fold(); len(t.events) > limit && t.gap < widestGap; t.fold() {
+		t.gap *= 2
+	}
+	if len(t.events) <= limit {
+		return
+	}
+
+	slices.SortStableFunc(t.events, func(a, b event) int { return cmp.Or(cmp.Compare(a.typ.rank, b.typ.rank), byTime(b, a)) })
+	for _, e := range t.events[limit:] {
+		t.dropped += e.took.n
+	}
+	t.events = t.events[:limit]
+	slices.SortStableFunc(t.events, byTime)
+}
+
+// fold joins the events, which are sorted. Routine is folded over much longer times than trouble.
+func (t *timeline) fold() {
+	last := map[eventKey]int{}
+	folded := t.events[:0]
+	for _, e := range t.events {
+		gap := t.gap
+		if e.typ == compacted {
+			gap *= 32
+		}
+		e.member = e.member.resolved()
+
+		if i, ok := last[e.eventKey]; ok && folded[i].absorb(e, gap) {
+			continue
+		}
+		last[e.eventKey] = len(folded)
+		folded = append(folded, e)
+	}
+	t.events = folded
+}
+
+func (a *Analysis) reportTimeline() []Event {
+	a.timeline.shorten(shownEvents)
+	events := []Event{}
+	for _, e := range a.timeline.events {
+		text := e.typ.text
+		if strings.Contains(text, "%s") {
+			text = fmt.Sprintf(text, cmp.Or(a.members.peer(e.peer), "a peer"))
+		}
+		events = append(events, Event{
+			From: e.from, To: e.to, Member: e.member.label, Kind: e.typ.kind, Text: text, Count: e.took.n, LongestSeconds: e.took.longest.Seconds(),
+		})
+	}
+	return events
+}

@@ -1,0 +1,207 @@
+// Package pushgateway pushes metrics to a Prometheus Pushgateway, in groups by cluster.
+package pushgateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/push"
+	promconfig "github.com/prometheus/common/config"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	defaultTimeout = 10 * time.Second
+	// maxReply is the maximum size of the response to a push, which is an error text, in bytes.
+	maxReply = 1 << 20
+	// maxGroups is the maximum size of the list of all groups, in bytes.
+	maxGroups = 64 << 20
+)
+
+// Gateway is a Pushgateway with its credentials, and the job that is pushed to it.
+type Gateway struct {
+	URL, Job                  string
+	Username, PasswordFile    string
+	CAFile, CertFile, KeyFile string
+	InsecureSkipVerify        bool
+	Timeout                   time.Duration  // per request; 10 s if it is not positive
+	Naming                    *config.Naming // has the labels of a cluster's groups; may be nil
+}
+
+// FromConfig returns the Pushgateway in a configuration.
+func FromConfig(p config.Pushgateway) Gateway {
+	return Gateway{
+		URL: p.URL, Job: p.Job, Username: p.Username, PasswordFile: p.PasswordFile,
+		CAFile: p.CAFile, CertFile: p.CertFile, KeyFile: p.KeyFile, InsecureSkipVerify: p.InsecureSkipVerify,
+	}
+}
+
+// Group has the labels that, together with the job, identify a group of metrics.
+type Group struct {
+	Cluster string
+	Type    string // empty for a group without this label
+}
+
+// key returns the grouping key without the job. The kept labels are part of it, so that clusters of two
+// sites with equal names do not replace each other's metrics.
+func (g Gateway) key(group Group) map[string]string {
+	key := g.Naming.Identity(group.Cluster)
+	if group.Type != "" {
+		key["type"] = group.Type
+	}
+	return key
+}
+
+// Replace replaces all metrics of a group.
+func (g Gateway) Replace(ctx context.Context, group Group, metrics prometheus.Gatherer) error {
+	return g.send(ctx, group, func(p *push.Pusher) error { return p.Gatherer(metrics).PushContext(ctx) })
+}
+
+// Add replaces only the metrics of a group that have the same names.
+func (g Gateway) Add(ctx context.Context, group Group, metrics prometheus.Gatherer) error {
+	return g.send(ctx, group, func(p *push.Pusher) error { return p.Gatherer(metrics).AddContext(ctx) })
+}
+
+// Delete removes a group, which would otherwise stay forever.
+func (g Gateway) Delete(ctx context.Context, group Group) error {
+	return g.send(ctx, group, (*push.Pusher).Delete)
+}
+
+// Gauge returns the value that was pushed for a gauge without labels in a group, or 0 if there is
+// none. Servers that only accept pushes cannot list their groups, which is an error.
+func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value float64, err error) {
+	var list struct {
+		Data []map[string]json.RawMessage `json:"data"` // the labels of each group, and its metrics by name
+	}
+	err = g.withClient(maxGroups, func(base string, client *http.Client) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/api/v1/metrics", http.NoBody)
+		if err != nil {
+			return err
+		}
+		response, err := client.Do(request)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = response.Body.Close() }()
+		return json.NewDecoder(response.Body).Decode(&list)
+	})
+	if err != nil {
+		return 0, err
+	}
+
+	key := g.key(group)
+	key["job"] = g.Job
+	for _, pushed := range list.Data {
+		if pushed[name] == nil {
+			continue
+		}
+
+		var labels map[string]string
+		var family struct {
+			Metrics []struct {
+				Value float64 `json:"value,string"`
+			} `json:"metrics"`
+		}
+		if err := errors.Join(json.Unmarshal(pushed["labels"], &labels), json.Unmarshal(pushed[name], &family)); err != nil {
+			return 0, fmt.Errorf("pushgateway: list of groups: %w", err)
+		}
+		if maps.Equal(labels, key) && len(family.Metrics) > 0 {
+			return family.Metrics[0].Value, nil
+		}
+	}
+	return 0, nil
+}
+
+// send makes one request for a group.
+func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pusher) error) error {
+	return g.withClient(maxReply, func(base string, client *http.Client) error {
+		p := push.New(base, g.Job).Client(escaping{ctx: ctx, client: client})
+		for name, value := range g.key(group) {
+			p = p.Grouping(name, value)
+		}
+		return request(p)
+	})
+}
+
+// withClient calls use with the URL and a client that reads responses of at most limit bytes.
+func (g Gateway) withClient(limit int64, use func(base string, client *http.Client) error) error {
+	base, err := g.base()
+	if err != nil {
+		return fmt.Errorf("pushgateway: %w", err)
+	}
+	client, err := g.client()
+	if err != nil {
+		return fmt.Errorf("pushgateway %s: %w", base, err)
+	}
+	defer client.CloseIdleConnections()
+
+	timeout := cmp.Or(max(g.Timeout, 0), defaultTimeout)
+	if err := use(base, webclient.New(client.Transport, timeout, limit)); err != nil {
+		return fmt.Errorf("pushgateway %s: %w", base, err)
+	}
+	return nil
+}
+
+// base returns the URL if it is safe to display, because errors contain it.
+func (g Gateway) base() (string, error) {
+	base := g.URL
+	if !strings.Contains(base, "://") {
+		base = "http://" + base
+	}
+	u, err := url.Parse(base)
+	switch {
+	case err != nil || u.Hostname() == "":
+		return "", errors.New("the URL is malformed")
+	case u.User != nil:
+		return "", errors.New("the URL contains a user name or password: set Username and PasswordFile instead")
+	}
+	return base, nil
+}
+
+func (g Gateway) client() (*http.Client, error) {
+	c := promconfig.DefaultHTTPClientConfig
+	if g.Username != "" {
+		c.BasicAuth = &promconfig.BasicAuth{Username: g.Username, PasswordFile: g.PasswordFile}
+	} else if g.PasswordFile != "" {
+		return nil, errors.New("a password file needs a user name")
+	}
+	c.TLSConfig = promconfig.TLSConfig{
+		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, InsecureSkipVerify: g.InsecureSkipVerify,
+	}
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	return promconfig.NewClientFromConfig(c, "pushgateway")
+}
+
+// escaping corrects the path of a push. The client library escapes a space as +, which the
+// Pushgateway takes literally: the label would be "prod+eu" for the cluster "prod eu". A real
+// plus is escaped as %2B.
+type escaping struct {
+	ctx    context.Context // the library has none for a deletion
+	client *http.Client
+}
+
+func (e escaping) Do(r *http.Request) (*http.Response, error) {
+	path := r.URL.EscapedPath()
+	if i := strings.LastIndex(path, "/metrics/job"); i >= 0 {
+		path = path[:i] + strings.ReplaceAll(path[i:], "+", "%20")
+	}
+	plain, err := url.PathUnescape(path)
+	if err != nil {
+		return nil, err
+	}
+	r.URL.Path, r.URL.RawPath = plain, path
+	return e.client.Do(r.WithContext(e.ctx))
+}
