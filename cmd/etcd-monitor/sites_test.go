@@ -123,12 +123,19 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 	awaitResult(t, hub, `count(etcd_monitor:db_size_bytes{etcd="main", team="db"}) == 4`)
 
 	etcdtest.OK(t, clusters["north"].Member(0).Kill())
+	etcdtest.Eventually(t, fleetPatience, "all alerts on the lost quorum have arrived", func() bool {
+		return !slices.ContainsFunc([]string{"EtcdQuorumLost", "EtcdFaultKnown", "EtcdServerQuorumLost"}, func(name string) bool {
+			return !slices.ContainsFunc(am.Alerts(), func(a alerttest.Alert) bool { return a.Labels["alertname"] == name })
+		})
+	})
+
+	// Alerts of the severity none only mute others, and reach no receiver.
 	active := func() []alerttest.Alert {
 		return slices.DeleteFunc(am.Alerts(), func(a alerttest.Alert) bool {
-			return a.Labels["kind"] != "quorum_lost" || a.Status.State != "active"
+			return a.Labels["kind"] != "quorum_lost" || a.Labels["severity"] == "none" || a.Status.State != "active"
 		})
 	}
-	etcdtest.Eventually(t, fleetPatience, "one alert on the lost quorum, from the exporter", func() bool {
+	etcdtest.Eventually(t, time.Minute, "one alert on the lost quorum, from the exporter", func() bool {
 		alerts := active()
 		return len(alerts) == 1 && alerts[0].Labels["origin"] == "exporter"
 	})
