@@ -193,6 +193,44 @@ func TestFailingTokenService(t *testing.T) {
 	}
 }
 
+// The AWS CLI and the SDKs ask the metadata service if they find no other keys.
+func TestMetadataServiceIsOptIn(t *testing.T) {
+	machine, failing := startIssuer(t), startIssuer(t)
+	failing.answer(http.NotFound)
+	variables := " AWS_EC2_METADATA_DISABLED=false AWS_EC2_METADATA_SERVICE_ENDPOINT=" + machine.url + " AWS_ENDPOINT_URL=" + failing.url
+	retrieve := func(s setup) error {
+		s.variables += variables
+		s.install(t)
+		write(t, "token", "jwt")
+		store, err := Find(s.own)
+		if err == nil {
+			_, err = store.Keys.Retrieve()
+		}
+		return err
+	}
+
+	for name, s := range map[string]setup{
+		"nothing":              {},
+		"profile without keys": {config: "[default]\nregion = a"},
+		"own profile":          {config: "[profile east]", own: config.ObjectStore{Profile: "east"}},
+		"source without keys":  {config: keeper + "source_profile = b\n[profile b]"},
+		"failing role":         {config: keeper + "source_profile = default\n" + pair("person")},
+		"failing web identity": {variables: "AWS_WEB_IDENTITY_TOKEN_FILE=~/.aws/token AWS_ROLE_ARN=pod"},
+		"failing container":    {variables: "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + failing.url},
+		"missing login":        {config: "[default]\nsso_start_url = firm\nsso_region = a\nsso_account_id = 1\nsso_role_name = b"},
+	} {
+		err := retrieve(s)
+		if got := machine.seen(); err == nil || got != "" {
+			t.Errorf("%s: %v, requests: %s", name, err, got)
+		}
+	}
+
+	err := retrieve(setup{own: config.ObjectStore{InstanceRole: true}})
+	if got := machine.seen(); err != nil || got != metadata {
+		t.Errorf("with instance_role: %v, requests: %s", err, got)
+	}
+}
+
 func TestMissingTokens(t *testing.T) {
 	i := startIssuer(t)
 	for text, want := range map[string]string{
