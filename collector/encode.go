@@ -1,8 +1,14 @@
 package collector
 
-// This file does the work of expfmt for the text formats, because that pays. Together with the slabs
-// in sink.go, it saves 30 % of the CPU time of a whole scrape of 1,002 members (0.81 s instead of
-// 1.15 s with expfmt, also cluster by cluster) and 8 % of the memory. TestEncoder compares the two.
+// This file does the work of expfmt for the text formats. With expfmt, also cluster by cluster, a
+// whole scrape of 1,002 simulated members takes 15 % more CPU time (0.86 s instead of 0.74 s; 23 %
+// on a busier machine), and the exporter 15 % more memory. For three real members it takes 4 % more
+// (9.3 ms instead of 8.9 ms). TestEncoder checks that both write the same.
+//
+// The figures are means of the process's CPU time, on two cores of a Xeon at 2 GHz that had other
+// work. Both programs monitored the same members, and were scraped in turn for OpenMetrics with
+// gzip: 24 times for the fleet, with --metrics-interval=60s so that little else counts, and 800
+// times for the three.
 
 import (
 	"bytes"

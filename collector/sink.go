@@ -23,7 +23,7 @@ type sink struct {
 	info     *family  // family with the labels of the clusters; nil if there are none
 
 	// A scrape of a hundred members has thousands of series, each with many
-	// small parts. They are allocated in blocks; encode.go says what that saves.
+	// small parts. They are allocated in blocks.
 	series slab[series]
 	pairs  slab[dto.LabelPair]
 	labels slab[*dto.LabelPair]
