@@ -104,6 +104,16 @@ func TestExporterHasNoKubernetes(t *testing.T) {
 	}
 }
 
+// The metadata service is opt-in, but the SDK of AWS asks it whenever it finds no other keys. It
+// cannot do so without its client for that service.
+func TestSDKCannotAskTheMetadataService(t *testing.T) {
+	for path := range strings.Lines(string(goList(t, "-deps", "./cmd/..."))) {
+		if within(strings.TrimSpace(path), "github.com/aws/aws-sdk-go-v2/feature/ec2/imds") {
+			t.Errorf("the product depends on %s", path)
+		}
+	}
+}
+
 // Every package is in one layer only, and the other tables name no package
 // without a layer.
 func TestTables(t *testing.T) {

@@ -26,6 +26,7 @@ const (
 // sweptElsewhere has the places whose requests are not in sweepRows, each with the package and the
 // test that makes them fail.
 var sweptElsewhere = []struct{ sites, dir, test string }{
+	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestFailingPortal"},
 	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestFailingTokenService"},
 	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
@@ -47,6 +48,7 @@ var requesting = regexp.MustCompile(`(?:^|\.)(` + strings.Join([]string{
 	`http\.(?:NewRequest\w*|Get|Head|Post\w*|DefaultClient)`, `[cC]lient\.(?:Get|Head|Post\w*)`, `webclient\.New`,
 	`net\.Dial(?:Timeout|TCP|UDP|Unix)?`, `tls\.Dial\w*`, `DialContext`, `HandshakeContext`, `Lookup(?:SRV|Host|IP\w*|NetIP|TXT|CNAME|Addr)`,
 	`sql\.Open\w*`, `stdlib\.OpenDB`, `pgx\.Connect\w*`, `push\.New`, `prometheus\.(?:Query\w*|Series|LabelValues)`, `minio\.New\w*`,
+	`(?:sts|sso)\.New\w*`,
 	`oidc\.New(?:Provider|RemoteKeySet)`, `Exchange`, `UserInfo`, `smtp\.\w+`, `exec\.Command\w*`,
 }, "|") + `)$`)
 

@@ -4,6 +4,9 @@
 // Whatever cannot be used is an error, because the alternative is a request without keys, or to
 // Amazon S3 instead of the user's store. No error has a value from a profile or the output of a
 // program.
+//
+// The SDK of AWS makes the requests for roles and logins, and minio-go those for the role of a
+// container or machine. Neither chooses where keys come from; docs/decisions.md has the reasons.
 package access
 
 import (

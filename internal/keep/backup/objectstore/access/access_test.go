@@ -281,16 +281,13 @@ func TestTokenService(t *testing.T) {
 		"AWS_REGION=eu-west-1":  "https://sts.eu-west-1.amazonaws.com",
 		"AWS_REGION=cn-north-1": "https://sts.cn-north-1.amazonaws.com.cn",
 		"AWS_REGION=us-gov-west-1 AWS_ENDPOINT_URL_S3=https://a.vpce.amazonaws.com": "https://sts.us-gov-west-1.amazonaws.com",
-		"AWS_ENDPOINT_URL=https://all/":                                             "https://all",
-		"AWS_ENDPOINT_URL=https://all AWS_ENDPOINT_URL_STS=https://sts":             "https://sts",
+		"AWS_REGION=us-iso-east-1":                                      "https://sts.us-iso-east-1.c2s.ic.gov",
+		"AWS_ENDPOINT_URL=https://all/":                                 "https://all",
+		"AWS_ENDPOINT_URL=https://all AWS_ENDPOINT_URL_STS=https://sts": "https://sts",
 	} {
-		setup{variables: variables}.install(t)
-		p, err := load(config.ObjectStore{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := p.tokenService(setting{name: "role_arn", at: "config:2: "}); got != want {
-			t.Errorf("%s: %s, %v", variables, got, err)
+		store := setup{config: keeper + "source_profile = default\n" + pair("person"), variables: variables}.find(t)
+		if got := addresses(store); got != want+"/" {
+			t.Errorf("%s: %s", variables, got)
 		}
 	}
 }

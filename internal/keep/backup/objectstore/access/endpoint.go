@@ -15,7 +15,6 @@ import (
 const amazonS3 = "https://s3.amazonaws.com"
 
 var (
-	regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
 	// separateCloud matches regions that the global endpoints of AWS know nothing about.
 	separateCloud = regexp.MustCompile(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
 	amazonHost    = regexp.MustCompile(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
@@ -140,32 +139,4 @@ func (p *profiles) refuseFIPS(service string) error {
 		return err
 	}
 	return s.errorf("is not supported: set %s to the FIPS endpoint of your region", endpointVariable(service))
-}
-
-// serviceURL returns the URL of a service that issues keys: the one that is configured, or else
-// Amazon's host of that name in the region.
-func (p *profiles) serviceURL(service, host string, region setting) (string, error) {
-	s, err := p.endpoint(service)
-	if err != nil {
-		return "", err
-	}
-	if s.given() {
-		if config.CheckStoreURL(s.value, p.own.AllowHTTP) != nil {
-			return "", s.errorf("must be a URL like https://%s.example, without a path; http needs backup.s3.allow_http", service)
-		}
-		return strings.TrimRight(s.value, "/"), nil
-	}
-
-	switch name := region.value; {
-	case name == "":
-		return "https://" + host + ".amazonaws.com", nil
-	case !regionName.MatchString(name):
-		return "", region.errorf("is not the name of a region, such as eu-west-1")
-	case strings.HasPrefix(name, "cn-"):
-		return "https://" + host + "." + name + ".amazonaws.com.cn", nil
-	case separateCloud.MatchString(name) && !strings.HasPrefix(name, "us-gov-"):
-		return "", region.errorf("is a region with a domain of its own: set %s", endpointVariable(service))
-	default:
-		return "https://" + host + "." + name + ".amazonaws.com", nil
-	}
 }

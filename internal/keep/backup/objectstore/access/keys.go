@@ -3,11 +3,8 @@ package access
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"sync"
 	"time"
 
@@ -114,22 +111,4 @@ func now() time.Time { return time.Now().Round(0) }
 // expired reports whether the time of temporary keys is over.
 func expired(keys credentials.Value) bool {
 	return !keys.Expiration.IsZero() && !now().Before(keys.Expiration)
-}
-
-// send returns the status and the body of the response to a request.
-func send(client *http.Client, request *http.Request) (status int, body []byte, err error) {
-	response, err := client.Do(request)
-	if err == nil {
-		defer response.Body.Close()
-		status = response.StatusCode
-		body, err = io.ReadAll(response.Body)
-	}
-
-	if failed, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
-		err = failed.Err
-	}
-	if err != nil {
-		return 0, nil, fmt.Errorf("%s: %w", request.URL.Host, err)
-	}
-	return status, body, nil
 }

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"crypto/sha1"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -88,6 +89,21 @@ func (i *issuer) seen() string {
 	return all
 }
 
+// offline is a transport that notes addresses, and opens no connection.
+type offline []string
+
+func (o *offline) RoundTrip(r *http.Request) (*http.Response, error) {
+	*o = append(*o, r.URL.Scheme+"://"+r.URL.Host+r.URL.Path)
+	return nil, errors.New("offline")
+}
+
+// addresses returns where a store would ask for its keys.
+func addresses(store Store) string {
+	var asked offline
+	store.Keys.RetrieveWithCredContext(&credentials.CredContext{Client: &http.Client{Transport: &asked}})
+	return strings.Join(asked, " ")
+}
+
 const (
 	keeper   = "[default]\nrole_arn = keeper\nrole_session_name = night\n"
 	metadata = "/latest/api/token, /latest/meta-data/iam/security-credentials/, /latest/meta-data/iam/security-credentials/machine"
@@ -108,6 +124,9 @@ func TestTemporaryKeys(t *testing.T) {
 		"chain": {
 			setup{config: keeper + "source_profile = b\n[profile b]\nrole_arn = middle\nsource_profile = person", credentials: person},
 			"keeper", "/ person@us-east-1 middle etcd-monitor-TIME, / token-middle middle@us-east-1 keeper night",
+		},
+		"region of another store": {
+			setup{config: keeper + "source_profile = person\nregion = rack_1", credentials: person}, "keeper", "/ person@rack_1 keeper night",
 		},
 		"own source": {setup{config: keeper + "source_profile = default", credentials: "[default]\n" + pair("self")}, "keeper", "/ self@us-east-1 keeper night"},
 		"source in variables": {
@@ -178,7 +197,10 @@ func TestFailingTokenService(t *testing.T) {
 	for want, answer := range map[string]http.HandlerFunc{
 		"Value '<ExternalId>' is wrong (ValidationError)": text(400, "<ErrorResponse><Error><Code>ValidationError</Code><Message>Value '"+secret+"' is wrong</Message></Error></ErrorResponse>"),
 		"no (NotImplemented)":                             text(501, "<Error><Code>NotImplemented</Code><Message>no</Message></Error>"),
-		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse/>"),
+		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse><AssumeRoleResult><Credentials/></AssumeRoleResult></AssumeRoleResponse>"),
+		"did not answer as STS does":                      text(200, "<AssumeRoleResponse/>"),
+		"as STS does (HTTP status 200)":                   text(200, "<a><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration></Credentials></AssumeRoleResult></a>"),
+		"the response has more than":                      text(200, strings.Repeat(" ", maxAnswer+1)),
 		"HTTP status 200":                                 text(200, secret),
 		"HTTP status 307":                                 http.RedirectHandler(elsewhere.url, http.StatusTemporaryRedirect).ServeHTTP,
 	} {
@@ -191,6 +213,55 @@ func TestFailingTokenService(t *testing.T) {
 	if got := elsewhere.seen(); got != "" {
 		t.Errorf("a redirect was followed: %s", got)
 	}
+}
+
+// loggedIn returns a store whose keys come from IAM Identity Center.
+func loggedIn(t *testing.T, region, variables string) Store {
+	t.Helper()
+	store := setup{config: "[default]\nsso_start_url = firm\nsso_account_id = 1\nsso_role_name = plumTree\nsso_region = " + region, variables: variables}.find(t)
+	write(t, fmt.Sprintf("sso/cache/%x.json", sha1.Sum([]byte("firm"))), `{"accessToken": "`+secret+`"}`)
+	return store
+}
+
+func TestPortal(t *testing.T) {
+	for region, want := range map[string]string{"eu-west-1": "eu-west-1.amazonaws.com", "cn-north-1": "cn-north-1.amazonaws.com.cn"} {
+		if got := addresses(loggedIn(t, region, "")); got != "https://portal.sso."+want+"/federation/credentials" {
+			t.Errorf("%s: %s", region, got)
+		}
+	}
+}
+
+func TestFailingPortal(t *testing.T) {
+	i := startIssuer(t)
+	for _, c := range []struct {
+		status     int
+		body, want string
+	}{
+		{status: 401, body: `{"message": "` + secret + `"}`, want: "run aws sso login"},
+		{status: 403, body: `{"message": "` + secret + `"}`, want: "HTTP status 403"},
+		{status: 200, body: secret, want: "did not answer as the portal"},
+		{status: 200, body: "null", want: "did not answer as the portal"},
+		{status: 200, body: `{"roleCredentials": {}}`, want: "is missing"},
+		{status: 200, body: strings.Repeat(" ", maxAnswer+1), want: "the response has more than"},
+	} {
+		i.answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.body, c.status) })
+		_, err := loggedIn(t, "a", i.variables).Keys.Retrieve()
+		wantError(t, err, c.want)
+		wantError(t, err, "config:4: sso_role_name gave no access keys")
+	}
+}
+
+func TestSilentServices(t *testing.T) {
+	i := startIssuer(t)
+	i.answer(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	check := func(store Store) {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		_, err := store.Keys.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
+		wantError(t, err, "deadline exceeded")
+	}
+	check(loggedIn(t, "a", i.variables))
+	check(setup{config: keeper + "source_profile = default\n" + pair("person"), variables: i.variables}.find(t))
 }
 
 // The AWS CLI and the SDKs ask the metadata service if they find no other keys.

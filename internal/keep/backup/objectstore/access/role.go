@@ -1,25 +1,29 @@
 package access
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/xml"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awsxml "github.com/aws/aws-sdk-go-v2/aws/protocol/xml"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/aws-sdk-go-v2/service/sts/types"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// maxToken is the maximum size of a file with a token, in bytes. STS accepts 20,000 characters.
-const maxToken = 64 << 10
+const (
+	// maxToken is the maximum size of a file with a token, in bytes. STS accepts 20,000 characters.
+	maxToken = 64 << 10
+	// defaultRegion is the region of signatures if none is configured.
+	defaultRegion = "us-east-1"
+)
 
 // role returns the role of a profile, which is assumed with the keys of its source.
 func (p *profiles) role(of profile, via []string) (source, error) {
@@ -32,12 +36,12 @@ func (p *profiles) role(of profile, via []string) (source, error) {
 	}
 
 	arn := of.section["role_arn"]
-	call, err := p.newCall("AssumeRole", arn, of.section["role_session_name"], of.section["duration_seconds"])
+	call, err := p.newCall(arn, of.section["role_session_name"], of.section["duration_seconds"])
 	if err != nil {
 		return nil, err
 	}
 	if id := of.section["external_id"].value; id != "" {
-		call.form.Set("ExternalId", id)
+		call.input.ExternalId = &id
 	}
 
 	return checked(arn, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
@@ -45,7 +49,7 @@ func (p *profiles) role(of profile, via []string) (source, error) {
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return call.send(ctx, client, keys)
+		return call.withKeys(ctx, newExchange(client), keys)
 	}), nil
 }
 
@@ -65,7 +69,7 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 	if !arn.given() {
 		return nil, file.errorf("needs a role: set role_arn in a profile, or AWS_ROLE_ARN beside the variable")
 	}
-	call, err := p.newCall("AssumeRoleWithWebIdentity", arn, session, duration)
+	call, err := p.newCall(arn, session, duration)
 	if err != nil {
 		return nil, err
 	}
@@ -75,119 +79,119 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 		if err != nil {
 			return credentials.Value{}, textfile.Reason(err)
 		}
-		call.form.Set("WebIdentityToken", strings.TrimSpace(string(token)))
-		return call.send(ctx, client, credentials.Value{})
+		return call.withToken(ctx, newExchange(client), strings.TrimSpace(string(token)))
 	}), nil
 }
 
-// A call is a request to the Security Token Service (STS). Those of minio-go have no session
-// name for a web identity, and return the service's message with the values that it quotes.
+// A call is a request to the Security Token Service (STS). The SDK's providers (stscreds) would
+// shorten a session to 15 minutes, and panic if an answer lacks a field.
 type call struct {
-	url, region string
-	form        url.Values
+	service service
+	region  string // of the signature
+	input   sts.AssumeRoleInput
 }
 
 // newCall prepares a request for the keys of a role.
-func (p *profiles) newCall(action string, arn, session, duration setting) (*call, error) {
+func (p *profiles) newCall(arn, session, duration setting) (*call, error) {
 	if arn.value == "" {
 		return nil, arn.errorf("is empty: the value belongs on the line of its name")
 	}
-	form := url.Values{
-		"Action": {action}, "Version": {credentials.STSVersion}, "RoleArn": {arn.value},
-		"RoleSessionName": {cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", now().Unix()))},
-	}
+	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", now().Unix())))}
 	if duration.given() {
-		if seconds, err := strconv.Atoi(duration.value); err != nil || seconds <= 0 {
+		seconds, err := strconv.ParseInt(duration.value, 10, 32)
+		if err != nil || seconds <= 0 {
 			return nil, duration.errorf("must be a number of seconds, such as 3600")
 		}
-		form.Set("DurationSeconds", duration.value)
+		input.DurationSeconds = new(int32(seconds))
 	}
 
-	address, err := p.tokenService(arn)
-	return &call{url: address, region: cmp.Or(p.region().value, "us-east-1"), form: form}, err
+	s, err := p.tokenService(arn)
+	return &call{service: s, region: cmp.Or(p.region().value, defaultRegion), input: input}, err
 }
 
-// tokenService returns the URL of STS for a role.
-func (p *profiles) tokenService(arn setting) (string, error) {
+// tokenService returns the STS for a role.
+func (p *profiles) tokenService(arn setting) (service, error) {
 	store, err := p.storeEndpoint()
 	if err != nil {
-		return "", err
+		return service{}, err
 	}
 	configured, err := p.endpoint("sts")
 	if err != nil {
-		return "", err
+		return service{}, err
 	}
 
 	// The keys and tokens of another store are none of Amazon's business. A role in variables
 	// is the exception, because it is EKS that sets them.
 	if !configured.given() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
-		return "", arn.errorf("needs the service that issues the keys of %s: set AWS_ENDPOINT_URL_STS, which is often the URL of the store", store.Host)
+		return service{}, arn.errorf("needs the service that issues the keys of %s: set AWS_ENDPOINT_URL_STS, which is often the URL of the store", store.Host)
 	}
-	return p.serviceURL("sts", "sts", p.region())
+	return p.service("sts", p.region())
 }
 
-// issued is the keys in an answer of STS.
-type issued struct {
-	AccessKeyID                   string `xml:"AccessKeyId"`
-	SecretAccessKey, SessionToken string
-	Expiration                    time.Time
+// client returns a client that sends a request once. The client of the store repeats it.
+func (c *call) client(x *exchange) *sts.Client {
+	options := sts.Options{BaseEndpoint: c.service.url, Region: c.service.region, HTTPClient: x, Retryer: aws.NopRetryer{}}
+	return sts.New(options, sts.WithSigV4SigningRegion(c.region))
 }
 
-// send returns the keys of the role. A call with a web identity needs no keys to sign it.
-func (c *call) send(ctx context.Context, client *http.Client, keys credentials.Value) (credentials.Value, error) {
-	form := c.form.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url+"/", strings.NewReader(form))
-	if err != nil {
-		return credentials.Value{}, err
+// withKeys assumes the role with other keys.
+func (c *call) withKeys(ctx context.Context, x *exchange, keys credentials.Value) (credentials.Value, error) {
+	answer, err := c.client(x).AssumeRole(ctx, &c.input, func(o *sts.Options) {
+		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+			return aws.Credentials{AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, nil
+		})
+	})
+	if err != nil || answer.Credentials == nil {
+		return credentials.Value{}, c.failure(x, keys, "")
 	}
-	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	if keys.SessionToken != "" {
-		request.Header.Set("X-Amz-Security-Token", keys.SessionToken)
-	}
-	if keys.AccessKeyID != "" {
-		request.Header.Set("X-Amz-Content-Sha256", fmt.Sprintf("%x", sha256.Sum256([]byte(form))))
-		request = signer.SignV4STS(*request, keys.AccessKeyID, keys.SecretAccessKey, c.region)
-	}
+	return issued(answer.Credentials), nil
+}
 
-	status, body, err := send(client, request)
-	if err != nil {
-		return credentials.Value{}, err
+// withToken assumes the role with a web identity.
+func (c *call) withToken(ctx context.Context, x *exchange, token string) (credentials.Value, error) {
+	answer, err := c.client(x).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
+		RoleArn: c.input.RoleArn, RoleSessionName: c.input.RoleSessionName, DurationSeconds: c.input.DurationSeconds, WebIdentityToken: &token,
+	})
+	if err != nil || answer.Credentials == nil {
+		return credentials.Value{}, c.failure(x, credentials.Value{}, token)
 	}
+	return issued(answer.Credentials), nil
+}
 
-	var answer struct {
-		Role          issued `xml:"AssumeRoleResult>Credentials"`
-		WebIdentity   issued `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
-		Error         struct{ Code, Message string }
-		Code, Message string // a store that has no STS answers as S3 does
-	}
-	err = xml.Unmarshal(body, &answer)
-	if code := cmp.Or(answer.Error.Code, answer.Code); code != "" {
-		message := c.mask(cmp.Or(answer.Error.Message, answer.Message), keys)
-		return credentials.Value{}, fmt.Errorf("%s rejected the request: %s (%s)", request.URL.Host, message, code)
-	}
-	if err != nil || status != http.StatusOK {
-		return credentials.Value{}, fmt.Errorf("%s did not answer as STS does (HTTP status %d): check AWS_ENDPOINT_URL_STS", request.URL.Host, status)
-	}
-
-	got := cmp.Or(answer.Role, answer.WebIdentity)
+// issued returns the keys in an answer of STS.
+func issued(c *types.Credentials) credentials.Value {
 	return credentials.Value{
-		AccessKeyID: got.AccessKeyID, SecretAccessKey: got.SecretAccessKey,
-		SessionToken: got.SessionToken, Expiration: got.Expiration,
-	}, nil
+		AccessKeyID: aws.ToString(c.AccessKeyId), SecretAccessKey: aws.ToString(c.SecretAccessKey),
+		SessionToken: aws.ToString(c.SessionToken), Expiration: aws.ToTime(c.Expiration),
+	}
+}
+
+// failure returns why a call with those keys or that token gave no keys.
+func (c *call) failure(x *exchange, keys credentials.Value, token string) error {
+	if x.err != nil {
+		return x.err
+	}
+	for _, likeS3 := range []bool{false, true} { // a store that has no STS answers as S3 does
+		if e, err := awsxml.GetErrorResponseComponents(bytes.NewReader(x.body), likeS3); err == nil && e.Code != "" {
+			return fmt.Errorf("%s rejected the request: %s (%s)", x.host, c.mask(e.Message, keys, token), e.Code)
+		}
+	}
+	return fmt.Errorf("%s did not answer as STS does (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
 }
 
 // mask returns the first line of a message of the service, with names instead of the values that
 // it was sent.
-func (c *call) mask(message string, keys credentials.Value) string {
+func (c *call) mask(message string, keys credentials.Value, token string) string {
 	var pairs []string
 	add := func(value, name string) {
 		if value != "" {
 			pairs = append(pairs, value, "<"+name+">")
 		}
 	}
-	for _, name := range []string{"WebIdentityToken", "RoleArn", "ExternalId", "RoleSessionName"} {
-		add(c.form.Get(name), name)
-	}
+	add(token, "WebIdentityToken")
+	add(*c.input.RoleArn, "RoleArn")
+	add(aws.ToString(c.input.ExternalId), "ExternalId")
+	add(*c.input.RoleSessionName, "RoleSessionName")
 	add(keys.SessionToken, "SessionToken")
 	add(keys.AccessKeyID, "AccessKeyId")
 

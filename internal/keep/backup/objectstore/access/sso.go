@@ -9,9 +9,10 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
-	"net/url"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sso"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -42,18 +43,17 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 		return nil, origin.errorf("is one of four settings that are needed together: sso_role_name, sso_account_id, sso_region, and sso_session or sso_start_url")
 	}
 
-	portal, err := p.serviceURL("sso", "portal.sso", region)
+	portal, err := p.service("sso", region)
 	if err != nil {
 		return nil, err
 	}
-	address := portal + "/federation/credentials?" + url.Values{"account_id": {account.value}, "role_name": {role.value}}.Encode()
 
 	return checked(origin, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		token, err := loginToken(login.value)
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return askPortal(ctx, client, address, token)
+		return askPortal(ctx, newExchange(client), portal, &sso.GetRoleCredentialsInput{AccessToken: &token, AccountId: &account.value, RoleName: &role.value})
 	}), nil
 }
 
@@ -74,36 +74,23 @@ func loginToken(login string) (string, error) {
 }
 
 // askPortal returns the keys that the portal issues for a token.
-func askPortal(ctx context.Context, client *http.Client, address, token string) (credentials.Value, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return credentials.Value{}, err
-	}
-	request.Header.Set("X-Amz-Sso_bearer_token", token)
-
-	status, body, err := send(client, request)
+func askPortal(ctx context.Context, x *exchange, portal service, input *sso.GetRoleCredentialsInput) (credentials.Value, error) {
+	client := sso.New(sso.Options{BaseEndpoint: portal.url, Region: portal.region, HTTPClient: x, Retryer: aws.NopRetryer{}})
+	answer, err := client.GetRoleCredentials(ctx, input)
 	switch {
-	case err != nil:
-		return credentials.Value{}, err
-	case status == http.StatusUnauthorized:
+	case x.err != nil:
+		return credentials.Value{}, x.err
+	case x.status == http.StatusUnauthorized:
 		return credentials.Value{}, errLogin
-	case status != http.StatusOK:
-		return credentials.Value{}, fmt.Errorf("%s rejected the request (HTTP status %d): check that you have this role in this account",
-			request.URL.Host, status)
+	case x.status != http.StatusOK:
+		return credentials.Value{}, fmt.Errorf("%s rejected the request (HTTP status %d): check that you have this role in this account", x.host, x.status)
+	case err != nil || answer.RoleCredentials == nil:
+		return credentials.Value{}, fmt.Errorf("%s did not answer as the portal of IAM Identity Center does", x.host)
 	}
 
-	var answer struct {
-		RoleCredentials struct {
-			AccessKeyID, SecretAccessKey, SessionToken string
-			Expiration                                 int64 // Unix time in milliseconds
-		}
-	}
-	if json.Unmarshal(body, &answer) != nil {
-		return credentials.Value{}, fmt.Errorf("%s did not answer as the portal of IAM Identity Center does", request.URL.Host)
-	}
 	got := answer.RoleCredentials
 	return credentials.Value{
-		AccessKeyID: got.AccessKeyID, SecretAccessKey: got.SecretAccessKey, SessionToken: got.SessionToken,
-		Expiration: time.UnixMilli(got.Expiration),
+		AccessKeyID: aws.ToString(got.AccessKeyId), SecretAccessKey: aws.ToString(got.SecretAccessKey),
+		SessionToken: aws.ToString(got.SessionToken), Expiration: time.UnixMilli(got.Expiration),
 	}, nil
 }

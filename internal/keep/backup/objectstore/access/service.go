@@ -1,0 +1,76 @@
+package access
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
+
+// A service issues keys. The SDK calls it.
+type service struct {
+	url    *string // nil: the SDK finds Amazon's host in the region
+	region string
+}
+
+// service returns the service with that name: the one that is configured, or else Amazon's.
+func (p *profiles) service(name string, region setting) (service, error) {
+	s, err := p.endpoint(name)
+	switch {
+	case err != nil:
+		return service{}, err
+	case s.given() && config.CheckStoreURL(s.value, p.own.AllowHTTP) != nil:
+		return service{}, s.errorf("must be a URL like https://%s.example, without a path; http needs backup.s3.allow_http", name)
+	case s.given():
+		// The SDK rejects a region that cannot be part of a host, but other stores allow any name.
+		return service{url: new(strings.TrimRight(s.value, "/")), region: defaultRegion}, nil
+	case region.value != "" && !regionName.MatchString(region.value):
+		return service{}, region.errorf("is not the name of a region, such as eu-west-1")
+	}
+	return service{region: cmp.Or(region.value, "aws-global")}, nil
+}
+
+// An exchange is the HTTP client for one call of the SDK. Errors are written from what it has
+// seen, because those of the SDK quote the parameters and the response.
+type exchange struct {
+	client *http.Client
+
+	host   string
+	status int
+	body   []byte
+	err    error // why there is no complete response
+}
+
+func newExchange(client *http.Client) *exchange {
+	return &exchange{client: client, err: errors.New("the request was not sent: check the region and the endpoint")}
+}
+
+// Do sends a request, and reads the whole response.
+func (x *exchange) Do(request *http.Request) (*http.Response, error) {
+	x.host, x.err = request.URL.Host, nil
+	response, err := x.client.Do(request)
+	if err == nil {
+		defer response.Body.Close()
+		x.status = response.StatusCode
+		x.body, err = io.ReadAll(response.Body)
+	}
+
+	if failed, ok := errors.AsType[*url.Error](err); ok { // it repeats the address, with the parameters
+		err = failed.Err
+	}
+	if err != nil {
+		x.err = fmt.Errorf("%s: %w", x.host, err)
+		return nil, x.err
+	}
+	response.Body = io.NopCloser(bytes.NewReader(x.body))
+	return response, nil
+}
