@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -195,7 +196,7 @@ func (r *quotaBudget) exhaustedError() error {
 		}
 	}
 	return fmt.Errorf("the database of member %s was %s in size %s ago; including later writes, it may reach %.0f %% of its quota of %s",
-		fullest.label, mib(fullest.size), seconds(time.Since(fullest.at).Seconds()), 100*r.maxFraction, mib(fullest.quota))
+		fullest.label, mib(fullest.size), display.PreciseSeconds(time.Since(fullest.at).Seconds()), 100*r.maxFraction, mib(fullest.quota))
 }
 
 func mib(bytes float64) string { return fmt.Sprintf("%.1f MiB", bytes/(1<<20)) }

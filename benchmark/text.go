@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
-	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // WriteText prints a report as text.
@@ -50,12 +50,12 @@ func (t *textWriter) line(format string, args ...any) {
 // table prints columns below their headings.
 func (t *textWriter) table(headings string, rows [][]string) {
 	t.line("")
-	tw := tabwriter.NewWriter(t, 0, 0, 2, ' ', 0)
+	tw := &strings.Builder{}
 	fmt.Fprintf(tw, "  %s\n", headings)
 	for _, row := range rows {
 		fmt.Fprintf(tw, "  %s\n", strings.Join(row, "\t"))
 	}
-	tw.Flush()
+	fmt.Fprint(t, display.Aligned(tw.String()))
 }
 
 func (t *textWriter) heading(r Report) {
@@ -96,7 +96,7 @@ func (t *textWriter) counts(r Report) {
 	o := r.Operations
 	t.line("")
 	t.line("  %d operations in %s: %.0f/s succeeded, %d failed; error rate %.3g %%",
-		o.Total(), seconds(r.Duration), r.Throughput, o.Failed, 100*o.ErrorRate())
+		o.Total(), display.PreciseSeconds(r.Duration), r.Throughput, o.Failed, 100*o.ErrorRate())
 	if o.Unfinished > 0 {
 		t.line("  %d more were still in flight when the run ended", o.Unfinished)
 	}
@@ -124,7 +124,7 @@ func orDash[T any](v *T, print func(T) string) string {
 	return print(*v)
 }
 
-func secondsOrDash(s *float64) string { return orDash(s, seconds) }
+func secondsOrDash(s *float64) string { return orDash(s, display.PreciseSeconds) }
 
 func (t *textWriter) latencies(r Report) {
 	var rows [][]string
@@ -188,7 +188,7 @@ func (t *textWriter) server(r Report) {
 		if c.HostBusy != nil {
 			host = "; the host's CPU was " + percent(c.HostBusy) + " busy"
 		}
-		t.line("  this process used %.2f of %d cores, %s per operation%s", *c.CPUSeconds/r.Duration, c.Cores, seconds(*c.CPUPerOp), host)
+		t.line("  this process used %.2f of %d cores, %s per operation%s", *c.CPUSeconds/r.Duration, c.Cores, display.PreciseSeconds(*c.CPUPerOp), host)
 	}
 
 	if n := r.Server.LeaderChanges; n > 0 {
@@ -202,7 +202,7 @@ func (t *textWriter) server(r Report) {
 
 // atMost prints the upper bound of a bucket.
 func atMost(s *float64) string {
-	return orDash(s, func(s float64) string { return "<= " + seconds(s) })
+	return orDash(s, func(s float64) string { return "<= " + display.PreciseSeconds(s) })
 }
 
 func percent(fraction *float64) string {
@@ -276,21 +276,5 @@ func formatValue(name string, v float64) string {
 	case "errors", "error_rate":
 		return fmt.Sprintf("%.3g %%", 100*v)
 	}
-	return seconds(v)
-}
-
-// seconds formats a time with three significant digits and a suitable unit; long times
-// in whole seconds. What is rounded to 1000 gets the next unit, or it would have an exponent.
-func seconds(s float64) string {
-	switch d := time.Duration(s * 1e9); {
-	case d < time.Microsecond:
-		return fmt.Sprintf("%d ns", d.Nanoseconds())
-	case s*1e6 < 999.5:
-		return fmt.Sprintf("%.3g µs", s*1e6)
-	case s*1e3 < 999.5:
-		return fmt.Sprintf("%.3g ms", s*1e3)
-	case s < 999.5:
-		return fmt.Sprintf("%.3g s", s)
-	}
-	return fmt.Sprintf("%.0f s", s)
+	return display.PreciseSeconds(v)
 }

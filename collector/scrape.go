@@ -23,7 +23,7 @@ var (
 )
 
 var scrapeFamilies = []*family{
-	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot,
+	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot, finding,
 }
 
 func collectScrape(s *sink, view *fleet.View) {
@@ -35,6 +35,7 @@ func collectScrape(s *sink, view *fleet.View) {
 	}
 	collectRejected(s, view)
 	collectBlindSpots(s, view)
+	collectFindings(s, view)
 }
 
 // collectRejected adds a counter for each field of each member, starting at 0:

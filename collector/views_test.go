@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
@@ -93,6 +94,7 @@ func viewsOf(all ...view) []fleet.View {
 	views := make([]fleet.View, len(all))
 	for i, v := range all {
 		views[i] = v.View
+		views[i].Health = check.Assess(v.Evidence(roundStart))
 	}
 	return views
 }

@@ -14,7 +14,7 @@ import (
 // single one, unless it looks at the age of the sample.
 func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
-		// The exporter itself has seen a split brain twice, and the page on a disk compares two moments.
+		// The exporter itself has seen a split brain twice, and the page on a disk has its five minutes in its expression.
 		if r.For == "" || r.Alert == "EtcdSplitBrain" || r.Alert == "EtcdWALFsyncSlow" {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
@@ -75,7 +75,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	name := cmp.Or(c.serve.settings.file, "the configuration from flags and variables")
-	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, cluster.Count(len(f.Clusters()), "cluster"))
+	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, display.Count(len(f.Clusters()), "cluster"))
 	printAccess(stdout, f)
 	printRemedies(stdout, f)
 	return nil

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -18,7 +18,7 @@ func printAccess(w io.Writer, f *config.File) {
 	access, adminEnabled := f.Access(), f.API().Admin
 	anybody := "anyone who can reach " + strings.TrimPrefix(address, "0.0.0.0")
 
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	table := &strings.Builder{}
 	row := func(who, may, clusters string) { fmt.Fprintf(table, "%s\t%s\t%s\n", who, may, clusters) }
 	row("WHO", "MAY", "CLUSTERS")
 
@@ -56,7 +56,7 @@ func printAccess(w io.Writer, f *config.File) {
 		row("programs on this host", "reload; send alerts", "")
 	} // otherwise a proxy on this host makes all requests look local
 
-	_ = table.Flush() // there is no way to report an error of standard output
+	fmt.Fprint(w, display.Aligned(table.String()))
 	fmt.Fprintln(w, "If serve runs with --web.config.file, callers also need the password or certificate that it asks for.")
 }
 

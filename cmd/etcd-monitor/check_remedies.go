@@ -5,8 +5,8 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -19,7 +19,7 @@ func printRemedies(w io.Writer, f *config.File) {
 	}
 
 	fmt.Fprintf(w, "\nRemedies, at least %s apart on each cluster:\n", config.FormatDuration(r.Cooldown))
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	table := &strings.Builder{}
 	fmt.Fprintln(table, "CLUSTER\tPOLICY\tACTS\tACTION\tWHEN\tLIMITS")
 	for _, c := range f.Clusters() {
 		acting := slices.DeleteFunc(r.For(c.Name, c.Labels), func(p config.Policy) bool { return !p.Acts() })
@@ -30,7 +30,7 @@ func printRemedies(w io.Writer, f *config.File) {
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Name, p.Name, howItActs(p, f.Obstacles(p, c)), p.Action, conditionOf(p), limitsOf(p, f.Defragment()))
 		}
 	}
-	_ = table.Flush() // There is no way to report an error of standard output.
+	fmt.Fprint(w, display.Aligned(table.String()))
 }
 
 // whyUnchanged returns why no policy may change any cluster, or "".

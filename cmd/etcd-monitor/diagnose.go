@@ -114,7 +114,6 @@ func (s *settings) ctl(c config.Cluster) string {
 func unusedThresholds() []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, which get it from serve"},
-		{When: true, Flags: "threshold.snapshot-max-age-seconds", Why: "only the alerting rules and the remedies of serve use this threshold"},
 		{When: true, Flags: "threshold.keys-fall-ratio threshold.keys-fall-min", Why: "only serve follows the number of keys"},
 	}
 }
@@ -163,7 +162,7 @@ func startFleet(file *config.File, only string, interval time.Duration) (*fleet.
 
 	options := settings.Watch
 	options.MetricsInterval, options.HealthInterval = interval, interval
-	options.Probe = fleet.Probe{Enabled: true, Samples: 30}
+	options.Probe, options.PeerPorts = fleet.Probe{Enabled: true, Samples: 30}, true
 
 	log := slog.New(slog.DiscardHandler) // the reports contain everything
 	f := fleet.New(fleet.Options{Logger: log})

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -23,7 +23,7 @@ func (r *testRemedies) summary(past *remedy.Replay) string {
 	asked := r.to.Sub(r.from).Round(time.Minute)
 	switch {
 	case past.Gaps > 0:
-		fmt.Fprintf(&b, "  The history has %s, and covers %s of these %s.\n", cluster.Count(past.Gaps, "gap"), inMinutes(past.Length), inMinutes(asked))
+		fmt.Fprintf(&b, "  The history has %s, and covers %s of these %s.\n", display.Count(past.Gaps, "gap"), inMinutes(past.Length), inMinutes(asked))
 	case asked-past.Length > 2*past.Interval:
 		fmt.Fprintf(&b, "  The history covers only %s of these %s.\n", inMinutes(past.Length), inMinutes(asked))
 	}
@@ -53,12 +53,12 @@ func foundIn(past *remedy.Replay) string {
 		}
 	}
 
-	points := cluster.Count(past.Points, "point") + " of"
+	points := display.Count(past.Points, "point") + " of"
 	switch {
 	case past.Points == 0:
 		return "no policy was tested, because there is no"
 	case proposals > 0, tested > 0 && tested == len(policies):
-		return cluster.Count(proposals, "proposal") + " in " + points
+		return display.Count(proposals, "proposal") + " in " + points
 	case tested == 0:
 		return "no policy could be tested on " + points
 	}
@@ -70,11 +70,11 @@ func coverageText(c *remedy.Coverage) string {
 	var result string
 	switch {
 	case c.Tested > 0 && c.Proposals > 0:
-		result = cluster.Count(c.Proposals, "proposal") + " in " + inMinutes(c.Tested)
+		result = display.Count(c.Proposals, "proposal") + " in " + inMinutes(c.Tested)
 	case c.Tested > 0:
 		result = "nothing proposed in " + inMinutes(c.Tested)
 	case c.Proposals > 0:
-		result = "not tested, so " + cluster.Count(c.Proposals, "proposal") + " above may be wrong"
+		result = "not tested, so " + display.Count(c.Proposals, "proposal") + " above may be wrong"
 	default:
 		result = "not tested"
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/bundle"
@@ -77,7 +77,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		return err
 	}
 	fmt.Fprintf(stdout, "SUCCESS: %s, %s, %s\n", filepath.Join(r.out, "alertmanager.yml"),
-		cluster.Count(len(files)-1-len(d.Secrets), "template"), cluster.Count(len(d.Secrets), "secret"))
+		display.Count(len(files)-1-len(d.Secrets), "template"), display.Count(len(d.Secrets), "secret"))
 	return nil
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/bundle"
@@ -60,7 +60,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
 			"set api.external_url or --web.external-url if it has another address\n", cli.WarningPrefix, b.Exporter)
 	}
-	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", cluster.Count(len(files), "file"), b.Dir, instructions)
+	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", display.Count(len(files), "file"), b.Dir, instructions)
 	return err
 }
 

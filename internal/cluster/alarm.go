@@ -53,33 +53,3 @@ func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
 func (v *Verdict) CorruptSomewhere() bool {
 	return slices.Contains(v.StrayAlarms, Alarm{NoMember, Corrupt})
 }
-
-// alarm reports an alarm of a member in Members.
-func (a *assessment) alarm(member, kind string) {
-	text := "Alarm %[2]s is active on member %[1]s."
-	switch kind {
-	case NoSpace:
-		text = "Member %s was at its space quota (alarm %s): the cluster rejects writes."
-	case Corrupt:
-		text = "etcd reports the data of member %s as corrupt (alarm %s): the cluster rejects writes."
-	}
-	a.add("alarm_active", Critical, member, "EtcdAlarmActive", text, member, SafeLabel(kind))
-}
-
-// strayAlarm reports an alarm that names no member, or one that is not in Members.
-func (a *assessment) strayAlarm(alarm Alarm) {
-	label := a.Verdict.StrayLabel(alarm.Member)
-	subject := "member " + label + ", which is not in the member list"
-	if alarm.Member == NoMember {
-		subject = "no member"
-	}
-
-	effect := ""
-	switch {
-	case alarm == Alarm{NoMember, Corrupt}:
-		effect = ": the data of the members differ, and the cluster rejects writes"
-	case alarm.Type == Corrupt, alarm.Type == NoSpace:
-		effect = ": the cluster rejects writes"
-	}
-	a.add("alarm_active", Critical, label, "EtcdAlarmActive", "Alarm %s is active and names %s%s.", SafeLabel(alarm.Type), subject, effect)
-}

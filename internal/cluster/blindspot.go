@@ -182,8 +182,8 @@ func SortedBlindSpots(spots []BlindSpot) []BlindSpot {
 	return slices.Compact(spots)
 }
 
-// unchecked returns a sentence to append to the summary of a healthy cluster, or "".
-func unchecked(spots []BlindSpot) string {
+// Unchecked returns a sentence to append to the summary of a healthy cluster, or "".
+func Unchecked(spots []BlindSpot) string {
 	var names []string
 	for _, b := range spots {
 		if name := subjectWording[b.Subject].summary; name != "" && !slices.Contains(names, name) {
@@ -263,8 +263,8 @@ func withSyntheticName(o Observation, endpoint, text string) string {
 	return text
 }
 
-// imitated reports whether only imitations of etcd answer at the endpoints that failed.
-func (v *Verdict) imitated() bool {
+// Imitated reports whether only imitations of etcd answer at the endpoints that failed.
+func (v *Verdict) Imitated() bool {
 	imitations := 0
 	for _, b := range v.BlindSpots {
 		if b.Reason == ReasonNotEtcd {

@@ -3,32 +3,35 @@ package cluster
 import "cmp"
 
 // Help explains a reason to an operator in one sentence.
-func (r Reason) Help() string { return cmp.Or(reasonHelp[r], reasonWording[r].text) }
+func (r Reason) Help() string { return cmp.Or(reasonHelp[r].sentence, reasonWording[r].text) }
+
+// Short says the same in a few words, for a table or a list.
+func (r Reason) Short() string { return cmp.Or(reasonHelp[r].short, string(r)) }
 
 // Help explains in one sentence why has_quorum is unknown. It gives no advice, because that differs
 // between a scrape and a request to the API.
 func (u Unknown) Help() string { return unknownHelp[u] }
 
-var reasonHelp = map[Reason]string{
-	ReasonDNS:                   "The host name does not resolve.",
-	ReasonRefused:               "The connection was refused: the host is up, but nothing listens on that port.",
-	ReasonUnreachable:           "There is no route to the host, or the connection was reset or broke.",
-	ReasonTimeout:               "No answer arrived within the deadline. Typical causes: the host is gone, the process hangs, or the member is waiting for a leader.",
-	ReasonTLSUnknownCA:          "The server's certificate is signed by a CA that we do not trust.",
-	ReasonTLSNameMismatch:       "The server's certificate does not have this host name or address among its subject alternative names.",
-	ReasonTLSExpired:            "The server's certificate or ours has expired, or is not valid yet.",
-	ReasonTLSClientCertRejected: "The server rejected our client certificate, or requires one and got none.",
-	ReasonTLS:                   "The TLS handshake failed for another reason, for example because only one side uses TLS.",
-	ReasonAuth:                  "Authentication failed: the credentials are missing or wrong, or etcd could not issue a token, for example because it has no quorum.",
-	ReasonDenied:                "The user is authenticated, but not permitted to make this call.",
-	ReasonNoLeader:              "The member reports that it has no leader.",
-	ReasonNoSpace:               "The space quota is exceeded, and etcd rejects writes.",
-	ReasonOverloaded:            "The member is overloaded: it applies changes more slowly than they arrive.",
-	ReasonInvalid:               "The answer cannot be decoded or is invalid.",
-	ReasonTooLarge:              "The answer is larger than the limit.",
-	ReasonUnimplemented:         "The server does not support this call.",
-	ReasonWrongMember:           "A different member answers at the address that this member advertises.",
-	ReasonOther:                 "Any other error. The log has the details.",
+var reasonHelp = map[Reason]struct{ short, sentence string }{
+	ReasonDNS:                   {"host name does not resolve", "The host name does not resolve."},
+	ReasonRefused:               {"connection refused", "The connection was refused: the host is up, but nothing listens on that port."},
+	ReasonUnreachable:           {"no route to the host, or the connection broke", "There is no route to the host, or the connection was reset or broke."},
+	ReasonTimeout:               {"no answer", "No answer arrived within the deadline. Typical causes: the host is gone, the process hangs, or the member is waiting for a leader."},
+	ReasonTLSUnknownCA:          {"certificate signed by an unknown authority", "The server's certificate is signed by a CA that we do not trust."},
+	ReasonTLSNameMismatch:       {"certificate is for another host name", "The server's certificate does not have this host name or address among its subject alternative names."},
+	ReasonTLSExpired:            {"certificate expired", "The server's certificate or ours has expired, or is not valid yet."},
+	ReasonTLSClientCertRejected: {"our client certificate was rejected", "The server rejected our client certificate, or requires one and got none."},
+	ReasonTLS:                   {"TLS handshake failed", "The TLS handshake failed for another reason, for example because only one side uses TLS."},
+	ReasonAuth:                  {"our login was rejected", "Authentication failed: the credentials are missing or wrong, or etcd could not issue a token, for example because it has no quorum."},
+	ReasonDenied:                {"permission denied", "The user is authenticated, but not permitted to make this call."},
+	ReasonNoLeader:              {"no leader", "The member reports that it has no leader."},
+	ReasonNoSpace:               {"database quota exceeded", "The space quota is exceeded, and etcd rejects writes."},
+	ReasonOverloaded:            {"overloaded", "The member is overloaded: it applies changes more slowly than they arrive."},
+	ReasonInvalid:               {"invalid response", "The answer cannot be decoded or is invalid."},
+	ReasonTooLarge:              {"response too large", "The answer is larger than the limit."},
+	ReasonUnimplemented:         {"request not supported", "The server does not support this call."},
+	ReasonWrongMember:           {"another member responds at this address", "A different member answers at the address that this member advertises."},
+	ReasonOther:                 {"request failed", "Any other error. The log has the details."},
 }
 
 var unknownHelp = map[Unknown]string{

@@ -25,6 +25,17 @@ type Claim struct {
 	Term   uint64
 }
 
+// CaughtUp is by how many raft entries a member may be behind, and still count as caught up. A busy
+// cluster commits a thousand during one round. With more that are not applied, etcd rejects requests.
+const CaughtUp = 5000
+
+// PeerPort is how our last connection to a peer URL ended.
+type PeerPort struct {
+	Member  ID
+	URL     string   // remote input
+	Failure *Failure // nil if it was accepted
+}
+
 // ListedMember is an entry of etcd's member list. Name and URLs are untrusted remote
 // input: any bytes, any length.
 type ListedMember struct {

@@ -65,3 +65,19 @@ func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
 	}
 	return Known(lower) // a lower limit: the quantile is in the +Inf bucket
 }
+
+// SinceStart returns a quantile of all that a histogram has observed since the member started.
+func (d Digest) SinceStart(q float64, histogram string) Opt[float64] {
+	for _, h := range d.Histograms {
+		if h.Name != histogram {
+			continue
+		}
+
+		start := DigestHistogram{Buckets: slices.Clone(h.Buckets)}
+		for i := range start.Buckets {
+			start.Buckets[i].Count = 0
+		}
+		return QuantileBetween(q, start, h)
+	}
+	return Opt[float64]{}
+}

@@ -69,8 +69,8 @@ func (m RevisionMark) At(now time.Time) RevisionMark {
 	return m
 }
 
-// finding returns the finding about a member, or about the cluster for 0.
-func (m RevisionMark) finding(member ID) (RevisionFinding, bool) {
+// Finding returns the finding about a member, or about the cluster for 0.
+func (m RevisionMark) Finding(member ID) (RevisionFinding, bool) {
 	for _, f := range m.Findings {
 		if f.Member == member {
 			return f, true
@@ -79,10 +79,13 @@ func (m RevisionMark) finding(member ID) (RevisionFinding, bool) {
 	return RevisionFinding{}, false
 }
 
+// Unconfirmed reports whether the last round was below the mark, and could not read again.
+func (m RevisionMark) Unconfirmed() bool { return m.unconfirmed }
+
 // WentBack reports whether there is a finding that the cluster went back. Without one, it is
 // unknown unless the last round read a revision.
 func (m RevisionMark) WentBack() Opt[bool] {
-	_, found := m.finding(0)
+	_, found := m.Finding(0)
 	if !found && (m.unconfirmed || len(m.Read) == 0) {
 		return Opt[bool]{}
 	}
@@ -92,7 +95,7 @@ func (m RevisionMark) WentBack() Opt[bool] {
 // Differs reports whether there is a finding that the member has other data. Without one, it is
 // unknown unless the last round compared the member.
 func (m RevisionMark) Differs(member ID) Opt[bool] {
-	_, found := m.finding(member)
+	_, found := m.Finding(member)
 	if member == 0 || !found && (m.unconfirmed || m.alone || !slices.Contains(m.Read, member)) {
 		return Opt[bool]{}
 	}
@@ -127,7 +130,7 @@ func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []Rev
 	}
 
 	for id, revision := range t.latest {
-		if _, differs := m.finding(id); !differs {
+		if _, differs := m.Finding(id); !differs {
 			m.Revision = max(m.Revision, revision)
 		}
 	}
@@ -175,26 +178,4 @@ func (m RevisionMark) Resume(stored RevisionMark) RevisionMark {
 	}
 	m.Cluster, m.Revision, m.Findings = stored.Cluster, max(m.Revision, stored.Revision), stored.Findings
 	return m
-}
-
-// revision reports that the cluster went back.
-func (a *assessment) revision() {
-	if a.Mark.unconfirmed {
-		a.add("revision_unconfirmed", SeverityUnknown, "", "EtcdRevisionWentBack",
-			"A member returned a revision below %d, which the cluster had reached before, and did not answer again. Data may have been lost.", a.Mark.Revision)
-	}
-
-	if f, found := a.Mark.At(a.Now).finding(0); found {
-		a.add("revision_went_back", Critical, "", "EtcdRevisionWentBack",
-			"%s. Clients that were watching miss changes until they are restarted.", f.Describe(""))
-		a.reasons[len(a.reasons)-1].Since = f.First
-	}
-}
-
-// otherData reports a member whose revision contradicts that of the others.
-func (a *assessment) otherData(m *Member) {
-	if f, found := a.Mark.At(a.Now).finding(m.ID); found && m.ID != 0 {
-		a.add("member_data_differs", Critical, m.Label, "EtcdMemberDataDiffers", "%s.", f.Describe(m.Label))
-		a.reasons[len(a.reasons)-1].Since = f.First
-	}
 }

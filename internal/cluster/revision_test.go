@@ -121,13 +121,12 @@ func TestRevisionIsConfirmed(t *testing.T) {
 	}
 
 	r.end(r.begin(20, 20, 20), func(int) int64 { return 0 })
-	h := Assess(Circumstances{Verdict: *r.begin(20, 20, 20).verdict, Mark: r.mark, Now: r.now})
-	if _, known := r.mark.WentBack().Get(); known || len(r.news) > 0 || !strings.Contains(fmt.Sprint(h.Reasons), "revision_unconfirmed") {
-		t.Errorf("the members did not answer again: %q, %+v", r.news, h.Reasons)
+	if _, known := r.mark.WentBack().Get(); known || len(r.news) > 0 || !r.mark.Unconfirmed() {
+		t.Errorf("the members did not answer again: %q, %+v", r.news, r.mark)
 	}
 
 	r.round(20, 0, 0)
-	if f, _ := r.mark.finding(0); !f.Minority || !strings.Contains(f.Describe(""), "minority") {
+	if f, _ := r.mark.Finding(0); !f.Minority || !strings.Contains(f.Describe(""), "minority") {
 		t.Errorf("only one member was read: %+v", f)
 	}
 }
@@ -162,8 +161,8 @@ func TestRevisionFindingLasts(t *testing.T) {
 	r.round(20, 20, 20)
 	found := r.now
 	for ; r.now.Sub(found) < 59*time.Minute; r.round(900, 900, 900) {
-		if h := Assess(Circumstances{Verdict: *r.begin(900, 900, 900).verdict, Mark: r.mark, Now: r.now}); h.State != Unhealthy || !IsTrue(r.mark.WentBack()) {
-			t.Fatalf("after %s: %+v", r.now.Sub(found), h)
+		if !IsTrue(r.mark.At(r.now).WentBack()) {
+			t.Fatalf("after %s: %+v", r.now.Sub(found), r.mark)
 		}
 	}
 	if r.now = found.Add(61 * time.Minute); r.mark.At(r.now).WentBack() != Known(false) {

@@ -70,7 +70,7 @@ func (m RevisionMark) Check(o Observation, v *Verdict) RevisionCheck {
 		}
 		c.Endpoints[r.Member] = a.Endpoint
 		c.readings = append(c.readings, r)
-		if _, known := m.finding(r.Member); !known && r.Revision < m.Revision {
+		if _, known := m.Finding(r.Member); !known && r.Revision < m.Revision {
 			c.wanted = true
 			c.below = c.below || a.Read.Outcome == ReadServed
 		}
@@ -220,7 +220,7 @@ func (c *RevisionCheck) wentBack(t tally) (RevisionFinding, bool) {
 	f := RevisionFinding{Expected: c.before.Revision}
 	confirmed, read := false, 0
 	for _, id := range t.members() {
-		if _, known := c.before.finding(id); known {
+		if _, known := c.before.Finding(id); known {
 			continue
 		}
 		if t.lowest[id] >= c.before.Revision {
@@ -244,7 +244,7 @@ func (c *RevisionCheck) lower(t tally, wentBack bool) (found []RevisionFinding) 
 			f.Revision, f.Expected = t.lowest[id], c.before.Revision
 		}
 		for _, other := range t.members() {
-			known, _ := c.before.finding(other)
+			known, _ := c.before.Finding(other)
 			if g, ok := t.behind(id, other); ok && !known.Ahead() {
 				f.Revision, f.Expected = g.lower, g.higher
 			}

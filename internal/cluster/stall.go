@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // The limits of a stall. Both are bounds of etcd's buckets, in seconds.
@@ -24,12 +26,6 @@ const (
 	MaxStallWait = time.Minute
 	// StallWindow is the period in which stalls count as repeated, as in the bundled rules.
 	StallWindow = time.Hour
-
-	// repeatedStalls in StallWindow raise the alert.
-	repeatedStalls = 3
-	// degradedAfterStall is how long a cluster is degraded after one long stall: clients that lost their
-	// leases take minutes to restart, and whoever looks for the reason must still find it.
-	degradedAfterStall = 5 * time.Minute
 )
 
 // StallCause says whether a stall was caused by the disk. The set is fixed because these are
@@ -209,7 +205,7 @@ func joinStalls(silences []Stall, disk Stall) []Stall {
 
 // Describe says in whole sentences what happened to the member with that label, and what followed.
 func (s Stall) Describe(member string) string {
-	text := fmt.Sprintf("%s stalled for about %.1f s. %s", member, s.Length.Seconds(), s.why())
+	text := fmt.Sprintf("%s stalled for about %.1f s. %s", member, s.Length.Seconds(), s.Why())
 
 	switch elected, known := s.Election.Get(); {
 	case !known:
@@ -226,18 +222,18 @@ func (s Stall) Describe(member string) string {
 	case expired == 0:
 		return text + " No lease expired"
 	default:
-		return text + " " + Count(expired, "lease") + " expired"
+		return text + " " + display.Count(expired, "lease") + " expired"
 	}
 }
 
-// why is a sentence on the cause.
-func (s Stall) why() string {
+// Why is a sentence on the cause.
+func (s Stall) Why() string {
 	var long []string
 	if n := s.Fsyncs.Or(0); n > 0 {
-		long = append(long, Count(n, "long WAL fsync"))
+		long = append(long, display.Count(n, "long WAL fsync"))
 	}
 	if n := s.Commits.Or(0); n > 0 {
-		long = append(long, Count(n, "long backend commit"))
+		long = append(long, display.Count(n, "long backend commit"))
 	}
 
 	switch {
@@ -251,38 +247,4 @@ func (s Stall) why() string {
 	return "The cause is unknown, because its own metrics were not read."
 }
 
-// degradesHealth reports whether one such stall keeps a cluster from being healthy for a while. Shorter
-// ones are only events: with Kubernetes' timeouts, clients do not notice them.
-func (s Stall) degradesHealth() bool {
-	if s.Cause == StallDisk {
-		return s.Length >= 2*time.Second || s.Fsyncs.Or(0) > 1 || s.Continues
-	}
-	return s.Length >= 4*time.Second
-}
-
-// stalls reports stalls of a member that repeat, or else a long and recent one.
-func (a *assessment) stalls(m *Member) {
-	var all []Stall
-	var recent *Stall
-	for _, s := range a.Stalls[m.ID] {
-		age := a.Now.Sub(s.Ended)
-		if age < StallWindow && !s.Continues {
-			all = append(all, s)
-		}
-		if age < degradedAfterStall && s.degradesHealth() {
-			recent = &s
-		}
-	}
-
-	switch {
-	case len(all) >= repeatedStalls:
-		last := all[len(all)-1]
-		a.add("member_stalls_repeatedly", Warning, m.Label, "EtcdMemberStalling",
-			"Member %s stalled %d times in the last hour, the last time for about %.1f s. %s", m.Label, len(all), last.Length.Seconds(), last.why())
-		a.reasons[len(a.reasons)-1].Since = all[0].Ended
-	case recent != nil:
-		a.add("member_stalled", Warning, m.Label, "EtcdMemberStalling",
-			"Member %s recently stalled for about %.1f s. %s", m.Label, recent.Length.Seconds(), recent.why())
-		a.reasons[len(a.reasons)-1].Since = recent.Ended
-	}
-}
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

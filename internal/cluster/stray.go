@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"slices"
-	"strings"
 )
 
 // StrayEndpoints returns the configured endpoints that do not answer although every member does.
@@ -22,18 +21,4 @@ func (v *Verdict) StrayEndpoints() []string {
 	}
 	slices.Sort(stray)
 	return slices.Compact(stray)
-}
-
-// strayEndpoints reports them only if the cluster cannot lose a member. A larger one works as well
-// with an outdated address in our configuration.
-func (a *assessment) strayEndpoints() {
-	voters, known := a.Verdict.Voters.Get()
-	stray := a.Verdict.StrayEndpoints()
-	if !known || voters >= 3 || len(stray) == 0 {
-		return
-	}
-
-	a.add("endpoint_not_member", Warning, "", "EtcdMemberDown",
-		"The cluster has only %s. Nothing answers at %s, and no member is missing: a member that should be there never joined, or was removed.",
-		Count(voters, "voting member"), strings.Join(stray, " and "))
 }

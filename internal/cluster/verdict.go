@@ -103,3 +103,8 @@ func (m *Member) DBSize() Opt[int64] {
 	}
 	return m.Status.DBSize
 }
+
+// Troubled reports whether the member is known not to do its part.
+func (m *Member) Troubled() bool {
+	return !m.Started || IsFalse(m.Up) || IsTrue(m.Partition) || IsFalse(m.Confirmed)
+}

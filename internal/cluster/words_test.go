@@ -234,11 +234,6 @@ func (s reply) alarm(kind string, ms ...ID) reply {
 	})
 }
 
-// runs: the member is of that release.
-func (s reply) runs(version string) reply {
-	return s.status(func(st *Status) { st.Version = version })
-}
-
 // round is an observation under construction.
 type round struct{ Observation }
 

@@ -36,7 +36,7 @@ var objectStoreKeys = []key{
 	{path: "backup.s3.ca_file", kind: kindFile, derived: "AWS_CA_BUNDLE, the profile's, or the system's CAs", needs: unlessScheme("endpoint", "http"), doc: "File with the CA certificates to verify the store with."},
 	{path: "backup.s3.credentials_file", kind: kindFile, derived: "AWS_SHARED_CREDENTIALS_FILE, or ~/.aws/credentials", doc: "File with access keys, in the format of the AWS CLI. It takes precedence over keys in variables, and is read again for each request."},
 	{path: "backup.s3.profile", kind: kindText, derived: "AWS_PROFILE, or `default`", doc: "Profile in that file. It takes precedence over keys in variables, too."},
-	{path: "backup.s3.instance_role", kind: kindBool, def: "false", doc: "Get credentials from the instance metadata service of the cloud provider. If false, that service is never contacted."},
+	{path: "backup.s3.instance_role", kind: kindBool, def: "false", doc: "Get credentials from the instance metadata service of the cloud provider. If false, only a profile with credential_source = Ec2InstanceMetadata leads to that service."},
 	{path: "backup.s3.allow_http", kind: kindBool, def: "false", needs: unlessScheme("endpoint", "https"), doc: "Allow an http endpoint that is not on this host. Anyone who can see the network traffic can then read the backups, which on Kubernetes contain all Secrets."},
 }
 

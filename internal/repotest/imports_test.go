@@ -16,11 +16,12 @@ var layers = []struct {
 	packages []string
 }{
 	{"text", []string{"internal/base/textfile"}},
-	{"formats", []string{"internal/base/wire", "internal/base/markdown", "internal/collect/etcdlog", "internal/base/promql"}},
+	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/etcdlog", "internal/base/promql"}},
 	{"basics", []string{
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
 	}},
 	{"connections", []string{"internal/base/kubernetes/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/show/pushgateway", "internal/keep/backup/objectstore/access"}},
+	{"checks", []string{"internal/judge/check"}},
 	{"observation", []string{"internal/collect/observe"}},
 	{"member metrics", []string{"internal/collect/membermetrics"}},
 	{"storage and discovery", []string{
@@ -49,7 +50,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/suite"}},
 	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle"}},
-	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident"}},
+	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards"}},

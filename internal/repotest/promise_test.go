@@ -11,6 +11,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
@@ -70,6 +72,11 @@ func TestPromiseOfFiles(t *testing.T) {
 			}
 		}
 	})
+	for _, c := range check.All() {
+		if strings.Contains(c.Runbook, "#") {
+			recorded.Add("docs/"+strings.TrimPrefix(check.RunbookURL(c.Runbook), docs.URL), "")
+		}
+	}
 	addDashboards(t, recorded)
 	promise.CheckFunc(t, "files", recorded, func(p promise.Promise) string {
 		_, here := recorded[p.Name]

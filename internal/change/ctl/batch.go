@@ -13,8 +13,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
@@ -80,7 +80,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 			return fmt.Errorf("line %d failed", l.Line)
 		}
 		if !b.continueOnError {
-			return fmt.Errorf("line %d failed; %s skipped", l.Line, cluster.Count(len(lines)-i-1, "command"))
+			return fmt.Errorf("line %d failed; %s skipped", l.Line, display.Count(len(lines)-i-1, "command"))
 		}
 	}
 

@@ -10,11 +10,10 @@ import (
 	"io"
 	"os"
 	"strings"
-	"text/tabwriter"
-	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
@@ -216,12 +215,12 @@ const shownPrefixes = 10
 
 func printPrefixes(w io.Writer, list []ops.Prefix) {
 	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates):")
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	t := &strings.Builder{}
 	_, _ = fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
 	for _, p := range list[:min(len(list), shownPrefixes)] {
-		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f\n", cluster.SafeEndpoint(p.Prefix), p.Keys, cluster.Bytes(float64(p.Bytes)), p.Writes)
+		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f\n", cluster.SafeEndpoint(p.Prefix), p.Keys, display.Bytes(float64(p.Bytes)), p.Writes)
 	}
-	_ = t.Flush()
+	fmt.Fprint(w, display.Aligned(t.String()))
 }
 
 // stepPrinter returns a function that prints a line for each completed step.
@@ -239,7 +238,7 @@ func stepPrinter(w io.Writer) func(ops.Result) {
 }
 
 func printStep(w io.Writer, number int, s *ops.StepResult) {
-	text := "done in " + formatSeconds(s.Took)
+	text := "done in " + display.Seconds(s.Took)
 	switch s.State {
 	case ops.Needless:
 		text = "no longer needed"
@@ -252,13 +251,13 @@ func printStep(w io.Writer, number int, s *ops.StepResult) {
 		text += describeKeys(s.Keys)
 	}
 	if s.Gained != nil {
-		text += ", freed " + cluster.Bytes(float64(*s.Gained))
+		text += ", freed " + display.Bytes(float64(*s.Gained))
 	}
 	if s.OwnClients != nil {
-		text += "; its clients waited up to " + formatSeconds(*s.OwnClients)
+		text += "; its clients waited up to " + display.Seconds(*s.OwnClients)
 	}
 	if s.OtherClients != nil {
-		text += ", those of other members up to " + formatSeconds(*s.OtherClients)
+		text += ", those of other members up to " + display.Seconds(*s.OtherClients)
 	}
 	if s.Warning != "" {
 		text += ". Warning: " + s.Warning
@@ -267,18 +266,9 @@ func printStep(w io.Writer, number int, s *ops.StepResult) {
 }
 
 func printResult(w io.Writer, r *ops.Result) {
-	text := "Done in " + formatSeconds(r.Took)
+	text := "Done in " + display.Seconds(r.Took)
 	if r.Gained > 0 {
-		text += ": " + cluster.Bytes(float64(r.Gained)) + " freed"
+		text += ": " + display.Bytes(float64(r.Gained)) + " freed"
 	}
 	_, _ = fmt.Fprintln(w, text+".")
-}
-
-// formatSeconds formats a number of seconds.
-func formatSeconds(seconds float64) string {
-	d := time.Duration(seconds * float64(time.Second))
-	if d < time.Second {
-		return d.Round(time.Millisecond).String()
-	}
-	return d.Round(100 * time.Millisecond).String()
 }

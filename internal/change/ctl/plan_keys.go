@@ -5,12 +5,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
@@ -25,7 +24,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 	fmt.Fprintf(w, "Values from %s.\n", p.Source)
 	if len(p.Groups) > 0 {
 		w.WriteString("Deletions, the latest first:\n")
-		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		t := &strings.Builder{}
 		_, _ = fmt.Fprintln(t, "  REVISION\tKEYS\tMISSING NOW\tCHOSEN\tFIRST KEY")
 		for _, g := range p.Groups[:min(len(p.Groups), shownGroups)] {
 			chosen := "no"
@@ -35,7 +34,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 			revisions := undelete.Span{First: g.Revision, Last: max(g.Revision, g.UndatedUntil)}
 			_, _ = fmt.Fprintf(t, "  %s\t%d\t%d\t%s\t%s\n", revisions, g.Keys, g.Missing, chosen, g.First)
 		}
-		_ = t.Flush()
+		fmt.Fprint(w, display.Aligned(t.String()))
 		printRest(w, len(p.Groups)-shownGroups)
 	}
 
@@ -96,7 +95,7 @@ func printRest(w io.Writer, more int) {
 
 // describeKeys returns what has become of the keys of a step, to be appended to its result.
 func describeKeys(c *ops.KeyCounts) string {
-	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, cluster.Count(c.Planned, "key"), c.Verified)}
+	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, display.Count(c.Planned, "key"), c.Verified)}
 	for _, other := range []struct {
 		count int
 		what  string

@@ -8,10 +8,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -159,8 +159,7 @@ func formatRecovery(r *recovery.Recovery) string {
 }
 
 func formatSources(sources []*recovery.Source) string {
-	var b strings.Builder
-	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	t := &strings.Builder{}
 	fmt.Fprintln(t, "\tSOURCE\tKIND\tMEMBER\tROLE\tCLUSTER ID\tREVISION\tRAFT INDEX\tINTEGRITY")
 
 	for _, s := range sources {
@@ -181,8 +180,7 @@ func formatSources(sources []*recovery.Source) string {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", mark, ops.ShowKey(s.Name), s.Kind,
 			cmp.Or(s.Member, "-"), cmp.Or(s.Role, "-"), cmp.Or(s.ClusterID, "unknown"), revision, index, integrity(s))
 	}
-	t.Flush()
-	return b.String()
+	return display.Aligned(t.String())
 }
 
 // integrity says no more than what was checked, which depends on the kind of the source.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // countMissing asks the cluster which keys of the chosen deletions are missing at the end. inBackups says where
@@ -49,7 +49,7 @@ func (u *undeleteCommand) countMissing(
 	case again > 0:
 		result.Advice = append(result.Advice, fmt.Sprintf("Another client has deleted %s again. "+
 			"Stop it, and then find its deletions with: %s",
-			cluster.Count(again, "key"), u.command("", 0, undelete.Span{}, "--dry-run")))
+			display.Count(again, "key"), u.command("", 0, undelete.Span{}, "--dry-run")))
 	}
 	return result
 }
@@ -59,11 +59,11 @@ func incomplete(r *ops.KeyResult) error {
 	switch {
 	case r.Uncounted != "" && len(r.Missing) > 0:
 		return fmt.Errorf("the cluster still lacks %s, and perhaps more, because %s",
-			cluster.Count(len(r.Missing), "deleted key"), r.Uncounted)
+			display.Count(len(r.Missing), "deleted key"), r.Uncounted)
 	case r.Uncounted != "":
 		return fmt.Errorf("it is unknown how many keys are still missing, because %s", r.Uncounted)
 	case len(r.Missing) > 0:
-		return fmt.Errorf("the cluster still lacks %s", cluster.Count(len(r.Missing), "deleted key"))
+		return fmt.Errorf("the cluster still lacks %s", display.Count(len(r.Missing), "deleted key"))
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 )
@@ -72,7 +72,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 	}
 	if len(advice) == 0 {
 		return []string{fmt.Sprintf("Found %s of the cluster, and no further keys to bring back.",
-			cluster.Count(len(names), "backup")), howToLook}
+			display.Count(len(names), "backup")), howToLook}
 	}
 	return advice
 }

@@ -126,7 +126,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),
 	}
 	f.Findings = c.observer.Mark().At(f.Now).Findings
-	f.Ctl, f.Trust, f.Endpoints = c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
+	f.Connection, f.Ctl, f.Trust, f.Endpoints = c.opts.Cluster, c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
 	for _, e := range c.observer.Members() {
 		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
 	}

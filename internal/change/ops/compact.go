@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -117,7 +118,7 @@ func (f *Facts) checkWatchers(accepted bool) error {
 			return fmt.Errorf("the metrics of %s cannot be read, so it is unknown whether its watchers are behind", m.Label)
 		}
 		if slow > 0 {
-			return fmt.Errorf("%s of %s are behind, and may lose events", cluster.Count(int(slow), "watcher"), m.Label)
+			return fmt.Errorf("%s of %s are behind, and may lose events", display.Count(int(slow), "watcher"), m.Label)
 		}
 	}
 	return nil

@@ -96,7 +96,7 @@ func TestCorruptPlans(t *testing.T) {
 		{"a dead member has to go first", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: |`ctl member remove m3`"},
 		{"the quorum would need an unseen learner", Promote{"m2"}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},
 		{"it would not", Promote{"m4"}, healthy(4, learner(4), unreached(4)), "promote_member m4"},
-		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |`ctl repair quorum`"},
+		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |[quorum_lost]|`ctl repair quorum`"},
 	} {
 		p := c.do.Plan(c.facts)
 		got := in(p)

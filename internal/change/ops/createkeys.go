@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
@@ -78,7 +78,7 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	}
 
 	if len(w.waiting) == 0 && counts.TooLarge > 0 {
-		return fmt.Errorf("etcd rejected %s as too large, such as %s: raise its --max-request-bytes", cluster.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge))
+		return fmt.Errorf("etcd rejected %s as too large, such as %s: raise its --max-request-bytes", display.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge))
 	}
 	return nil
 }

@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
@@ -142,7 +142,7 @@ func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 
 	need := "its data"
 	if data, known := f.survey().Data().Get(); known {
-		need += ", up to " + cluster.Bytes(data)
+		need += ", up to " + display.Bytes(data)
 	}
 	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
 		"Enlarge that disk or free space on it, but delete nothing in the data directory of etcd. Then repeat this command", err, s.Member, need)
@@ -170,7 +170,7 @@ func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
 	}
 
 	s := p.step(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
-		m.Label, cluster.Bytes(float64(gain)), cluster.Bytes(float64(db.size)), seconds(standstill), basis))
+		m.Label, display.Bytes(float64(gain)), display.Bytes(float64(db.size)), display.Seconds(standstill), basis))
 	s.Gain, s.Standstill, s.accepted = &gain, &standstill, d.Outage
 	s.hours, s.minGain = d.Hours, d.MinGain
 }
@@ -196,7 +196,7 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 		return ""
 	}
 	if gain < d.MinGain {
-		return fmt.Sprintf("it would free only %s, less than %s", cluster.Bytes(float64(gain)), cluster.Bytes(float64(d.MinGain)))
+		return fmt.Sprintf("it would free only %s, less than %s", display.Bytes(float64(gain)), display.Bytes(float64(d.MinGain)))
 	}
 
 	quota, known := f.Quotas[m.ID]
@@ -232,7 +232,7 @@ func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis s
 	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
 	// If the mean is far shorter, there was less data then.
 	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
-		return mean, "the mean of " + cluster.Count(int(earlier.Count), "earlier run")
+		return mean, "the mean of " + display.Count(int(earlier.Count), "earlier run")
 	}
 	return bySize, "by its size"
 }
@@ -270,16 +270,4 @@ func (f *Facts) bestTransferee(leader cluster.ID) *cluster.Member {
 		}
 	}
 	return best
-}
-
-// seconds formats a duration for people.
-func seconds(s float64) string {
-	switch d := time.Duration(s * float64(time.Second)); {
-	case d < time.Second:
-		return fmt.Sprintf("%.0f ms", s*1000)
-	case d < time.Minute:
-		return fmt.Sprintf("%.1f s", s)
-	default:
-		return d.Round(time.Second).String()
-	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // AllowDowngrade prepares the members for a restart with the previous minor version of etcd.
@@ -39,7 +40,7 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 		p.step(EnableDowngrade, nil, fmt.Sprintf("the cluster works like etcd %s, and its members convert their data, so that they can be restarted with it",
 			minor(to))).release = to
 		p.advise("Before you restart a member, take a backup with " + f.quoted("snapshot save FILE") +
-			", and remove the flags that the older version lacks: " + cluster.DowngradeGuide)
+			", and remove the flags that the older version lacks: " + check.DowngradeGuide)
 	} else if err := f.checkStorageVersion(to); err != nil {
 		p.refuse(fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err))
 		return p
@@ -102,7 +103,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 			oldest, newest, minor(oldest))
 	case newest.Compare(cluster.Release{3, 6}) < 0:
 		return fmt.Errorf("the members run etcd %s: before 3.6, a member that restarts while a downgrade is enabled does not start again. There is another way (%s)",
-			newest, cluster.DowngradeGuide)
+			newest, check.DowngradeGuide)
 	case to != previous:
 		return fmt.Errorf("the members run etcd %s, which can only be downgraded to %s", newest, minor(previous))
 	}

@@ -8,13 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
-
-// maxLag is how many raft entries a member may be behind and still count as
-// caught up. A busy cluster commits a thousand entries during one round of
-// questions.
-const maxLag = 5000
 
 // Facts are the data from which an operation is planned and checked.
 type Facts struct {
@@ -42,6 +40,8 @@ type Facts struct {
 	Trust string
 	// Endpoints has the URL at which each member was reached.
 	Endpoints map[cluster.ID]string
+	// Connection is how we connect, for the steps of findings.
+	Connection config.Cluster
 	// Ctl returns how a command of ctl for this cluster begins, with the connection flags that the
 	// user gave. Endpoints, if any, replace the user's. nil means that the environment has them.
 	Ctl func(endpoints []string) string
@@ -70,7 +70,7 @@ func unhealthyReason(m *cluster.Member) string {
 	}
 
 	// An unknown lag is no trouble: a member serves a linearizable read only when it has caught up.
-	if lag, known := m.Lag.Get(); known && lag > maxLag {
+	if lag, known := m.Lag.Get(); known && lag > cluster.CaughtUp {
 		return fmt.Sprintf("it is %d raft entries behind", lag)
 	}
 	return ""
@@ -121,7 +121,7 @@ func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 func (f *Facts) checkChangeable() error {
 	err := f.checkOperable()
 	if err == nil && f.corrupt() {
-		return errors.New("the alarm CORRUPT is raised: at least one member may have wrong data; begin with " + f.quoted("repair corrupt"))
+		return f.refusedFor(check.AlarmActive, "the alarm CORRUPT is raised: at least one member may have wrong data")
 	}
 	return err
 }
@@ -141,16 +141,15 @@ var errNoLeader = errors.New("the leader is not known: repeat the command when t
 func (f *Facts) checkOperable() error {
 	switch {
 	case !f.Up:
-		return errors.New("no member answers" + f.failures())
+		return f.refusedFor(check.Unreachable, "no member answers"+f.failures())
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
-		return errors.New("the endpoints belong to different clusters: give only those of one; " +
-			f.quoted("endpoint status -w fields") + " prints the ClusterID of each")
+		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: give only those of one")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
-		return errors.New("two parts of the cluster have different leaders: see `etcd-monitor render runbook EtcdSplitBrain`")
+		return f.refusedFor(check.SplitBrain, "two parts of the cluster have different leaders")
 	case cluster.IsFalse(f.HasQuorum):
-		return errors.New("the cluster has lost its quorum: start the missing members, or if they are lost, see " + f.quoted("repair quorum"))
+		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
-		return fmt.Errorf("it is unknown whether the cluster has a quorum (%s)%s; give an endpoint that works for each member", f.QuorumUnknown, f.failures())
+		return f.refusedFor(check.QuorumUnknown, fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)%s", f.QuorumUnknown, f.failures()))
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("there is no confirmed member list: give the endpoint of a voting member, and a login that may read the list")
 	case f.Leader.Leader == 0:
@@ -200,7 +199,7 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 		return fmt.Errorf("the cluster cannot do without %s now: %s", f.LabelOf(id), f.describeUnhealthy(id))
 	}
 	if !outage {
-		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", cluster.Count(f.voters(), "voting member"), f.LabelOf(id))
+		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))
 	}
 	if len(f.healthyVoters()) < f.voters() {
 		return errors.New(f.describeUnhealthy(id))

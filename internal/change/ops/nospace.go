@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
@@ -126,7 +127,7 @@ func (f *Facts) forecast() (advice []string) {
 	largest := survey.Largest()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
 		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s. No compaction or defragmentation frees that.",
-			cluster.Bytes(keys), cluster.Bytes(largest.Quota)))
+			display.Bytes(keys), display.Bytes(largest.Quota)))
 	}
 
 	for _, d := range survey.Databases {

@@ -1,11 +1,13 @@
 package ops
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // Operation is a change that can be made to a cluster.
@@ -30,6 +32,8 @@ type Plan struct {
 	// Refusals lists why the plan must not be carried out. If it is empty, the
 	// plan may be.
 	Refusals []string `json:"refusals"`
+	// Findings are those among the refusals that are about the state of the cluster.
+	Findings []check.Finding `json:"findings,omitempty"`
 	// Advice lists safe alternatives, and what the operator should know
 	// beforehand.
 	Advice []string `json:"advice"`
@@ -99,6 +103,9 @@ func newPlan(o Operation, f *Facts) Plan {
 func (p *Plan) refuse(why error) {
 	if why != nil {
 		p.Refusals = append(p.Refusals, why.Error())
+	}
+	if r, ok := errors.AsType[refusal](why); ok {
+		p.Findings = append(p.Findings, r.finding)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -20,7 +21,7 @@ func healthy(voters int, changes ...change) Facts {
 	f := Facts{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC), Digests: map[cluster.ID]cluster.Digest{}, Quotas: map[cluster.ID]cluster.Quota{}}
 	f.Cluster, f.Up, f.HasQuorum, f.MembershipStale = "east", true, cluster.Known(true), cluster.Known(false)
 	f.Voters, f.QuorumSize = cluster.Known(voters), cluster.Known(cluster.QuorumSize(voters))
-	f.Leader = cluster.Claim{Leader: 1, Term: 2}
+	f.Start, f.Leader = f.Now, cluster.Claim{Leader: 1, Term: 2}
 	f.Ctl = func(endpoints []string) string { return strings.Join(append([]string{"ctl"}, endpoints...), " ") }
 	for i := range voters {
 		id := cluster.ID(i + 1)
@@ -199,7 +200,7 @@ func TestStandstill(t *testing.T) {
 		f.Digests[2] = cluster.Digest{Histograms: []cluster.DigestHistogram{{Name: "defrag_duration_seconds", Count: 2, Sum: sum}}}
 		db, _ := databaseOf(f.Member(2))
 		still, basis := f.standstill(2, db)
-		if got := seconds(still) + ", " + basis; got != want {
+		if got := display.Seconds(still) + ", " + basis; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -37,9 +38,9 @@ func (f *Facts) CheckSnapshotSpace() error {
 		}
 		if quota == 0 {
 			return fmt.Errorf("keys and their history already take %s on %s, whose quota is not known and by default %s: set db_quota_bytes in the configuration of the cluster",
-				cluster.Bytes(size), m.Label, cluster.Bytes(cluster.DefaultQuota))
+				display.Bytes(size), m.Label, display.Bytes(cluster.DefaultQuota))
 		}
-		return fmt.Errorf("keys and their history already take %s of a quota of %s on %s", cluster.Bytes(size), cluster.Bytes(quota), m.Label)
+		return fmt.Errorf("keys and their history already take %s of a quota of %s on %s", display.Bytes(size), display.Bytes(quota), m.Label)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -148,7 +149,7 @@ func (u Undelete) Plan(f Facts) Plan {
 	p.refuse(f.checkRoom(space))
 	if i := slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Status != nil && f.Quotas[m.ID].Bytes == 0 }); i >= 0 {
 		p.advise(fmt.Sprintf("The quota of %s is not known, and etcd's default of %s is assumed: set db_quota_bytes in the configuration of the cluster if it has another.",
-			f.Members[i].Label, cluster.Bytes(cluster.DefaultQuota)))
+			f.Members[i].Label, display.Bytes(cluster.DefaultQuota)))
 	}
 	return p
 }
@@ -159,9 +160,9 @@ func (s KeyStage) describe() string {
 		size += len(k.Key) + k.Size
 	}
 
-	text := "create " + cluster.Count(len(s.Keys), "key")
+	text := "create " + display.Count(len(s.Keys), "key")
 	if size >= 1<<10 {
-		text += " (" + cluster.Bytes(float64(size)) + ")"
+		text += " (" + display.Bytes(float64(size)) + ")"
 	}
 	if s.Name != "" {
 		text += ": " + s.Name
@@ -206,10 +207,10 @@ func (f *Facts) checkRoom(space int64) error {
 		case float64(needed) < cmp.Or(quota, cluster.DefaultQuota):
 		case quota == 0:
 			return fmt.Errorf("the database of %s could grow to %s, and its quota is not known and by default %s: set db_quota_bytes in the configuration of the cluster",
-				m.Label, cluster.Bytes(float64(needed)), cluster.Bytes(cluster.DefaultQuota))
+				m.Label, display.Bytes(float64(needed)), display.Bytes(cluster.DefaultQuota))
 		default:
 			return fmt.Errorf("the keys need up to %s, so the database of %s could grow to %s, with a quota of %s. %s",
-				cluster.Bytes(float64(space)), m.Label, cluster.Bytes(float64(needed)), cluster.Bytes(quota), remedy)
+				display.Bytes(float64(space)), m.Label, display.Bytes(float64(needed)), display.Bytes(quota), remedy)
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -144,7 +145,7 @@ func (p *planner) onlyInLog(s *Source) string {
 	}
 
 	text := fmt.Sprintf("The log in %v has %s after that, which clients may have seen succeed, and which these steps lose.",
-		s, cluster.Count(len(writes), "write"))
+		s, display.Count(len(writes), "write"))
 	if committed := len(writes) - len(s.writesAfter(max(s.dir.Log.Commit, *p.chosen.Index))); committed > 0 && s.Role == Learner && s.Damage == "" {
 		text += fmt.Sprintf(" To keep %d of them, start etcd on that directory as usual, stop it after a minute, and run this command again.", committed)
 	}

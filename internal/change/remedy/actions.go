@@ -81,7 +81,7 @@ type action struct {
 	subcommand string
 	// irreversible is true if the action cannot be undone, so that it needs a backup to run unattended.
 	irreversible bool
-	// defragments is true if the action is subject to [cluster.DefragmentationRisk].
+	// defragments is true if the action is subject to [check.DefragmentationRisk].
 	defragments bool
 	// compacts is true if the action may discard the history of keys.
 	compacts bool

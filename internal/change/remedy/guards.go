@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // minLeaderAge is how long the leadership must not have changed.
@@ -148,7 +149,7 @@ func defragmentationRisk(members []cluster.Member) string {
 		if m.Status == nil {
 			continue
 		}
-		if risk := cluster.DefragmentationRisk(m.Status.Version); risk != "" {
+		if risk := check.DefragmentationRisk(m.Status.Version); risk != "" {
 			return fmt.Sprintf("%s runs etcd %s: %s", m.Label, cmp.Or(cluster.SafeLabel(m.Status.Version), "of an unknown version"), risk)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // Chooser decides which keys come back, with which values, and in which order.
@@ -219,11 +219,11 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 	leaseless := ops.KeyList{Name: "without_lease", Title: "Created without their lease, which is gone, so they will never expire", Keys: leaseGone}
 	if !r.WithoutLease && len(leaseGone) > 0 {
 		leaseless.Name, leaseless.Title = "lease_gone", "Left out, because their lease is gone"
-		p.Advice = append(p.Advice, fmt.Sprintf("With --without-lease, %s whose lease is gone would come back too, and never expire.", cluster.Count(len(leaseGone), "key")))
+		p.Advice = append(p.Advice, fmt.Sprintf("With --without-lease, %s whose lease is gone would come back too, and never expire.", display.Count(len(leaseGone), "key")))
 	}
 	if len(outdated) > 0 && p.Span.First > r.Live.Compacted {
 		p.Advice = append(p.Advice, fmt.Sprintf("The history of the cluster has another value than the backup for %s. "+
-			"To get that one instead, leave out --from.", cluster.Count(len(outdated), "key")))
+			"To get that one instead, leave out --from.", display.Count(len(outdated), "key")))
 	}
 
 	return []ops.KeyList{

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // deletion is what one request has deleted of the selected keys, with what Kubernetes deleted after it.
@@ -183,7 +183,7 @@ func (c *Choice) adviseOfOthers(r Request) {
 		return
 	}
 
-	text := fmt.Sprintf("This plan leaves out %s of other deletions, which --deletion selects.", cluster.Count(open, "missing key"))
+	text := fmt.Sprintf("This plan leaves out %s of other deletions, which --deletion selects.", display.Count(open, "missing key"))
 	if oldest < c.Span.First && r.Origin.Foreign == "" && r.Deletion.IsZero() {
 		text += fmt.Sprintf(" To bring back all that existed before revision %d, use --rev=%d.", oldest, oldest-1)
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // Option is a deletion, or a series of them, that the operator may have meant.
@@ -113,7 +113,7 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 			return fmt.Sprintf("the deletion at %s is only partly undone, and it is not the latest", d.describe())
 		case d.undated:
 			return fmt.Sprintf("the history does not show when the cluster lost %s of the backup, which may be the same mistake "+
-				"as the deletion at %s", cluster.Count(d.open, "key"), latest.describe())
+				"as the deletion at %s", display.Count(d.open, "key"), latest.describe())
 		}
 		keys, open = keys+d.keys, open+d.open
 		loop = loop || (d.overlaps(series) && (d.keys > 1 || latest.oneObject))
@@ -126,12 +126,12 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 	case len(latest.missing) == 0 && latest.undoneAt == 0:
 		what = "has no missing keys"
 	case loop || keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open):
-		what = "has " + cluster.Count(latest.keys, "key") + " and may be the end of a loop, or have come after the mistake"
+		what = "has " + display.Count(latest.keys, "key") + " and may be the end of a loop, or have come after the mistake"
 	default:
 		return ""
 	}
 	return fmt.Sprintf("the latest deletion, at %s, %s; the cluster lacks %s of %s",
-		latest.describe(), what, cluster.Count(open, "key"), cluster.Count(len(rivals), "earlier deletion"))
+		latest.describe(), what, display.Count(open, "key"), display.Count(len(rivals), "earlier deletion"))
 }
 
 // series returns the deletions around one that follow each other.
@@ -165,6 +165,6 @@ func (c *Choice) offer(within Span) {
 		return
 	}
 
-	text := fmt.Sprintf("%s of %s (first key %s)", cluster.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
+	text := fmt.Sprintf("%s of %s (first key %s)", display.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
 	c.Options = append(c.Options, Option{Span: s, Text: text})
 }

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // guardKubernetes adds refusals and advice to a choice by key, if Kubernetes wrote any of its values.
@@ -52,7 +52,7 @@ func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 		"Select with --namespace, or with --resource and --name, to get all of that as it was before, and in an order in which it is not deleted again.")
 	if terminating := slices.DeleteFunc(missing, func(o cascade.Object) bool { return !o.Terminating }); len(terminating) > 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("Kubernetes will delete again what has a deletionTimestamp: %s, such as %s.",
-			cluster.Count(len(terminating), "key"), shown(terminating[:1])[0]))
+			display.Count(len(terminating), "key"), shown(terminating[:1])[0]))
 	}
 	return nil
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -40,7 +40,7 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 
 	c.Advice = append(c.Advice, fmt.Sprintf("Another value was written to %s, last to %s at revision %d, "+
 		"and undelete changes no key that exists. The manual of undelete shows how to put it back.",
-		cluster.Count(count, "key"), ops.ShowKey(example), changed),
+		display.Count(count, "key"), ops.ShowKey(example), changed),
 		whereIs(r, live.Find(example), old))
 }
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // changeMeanings explain the kinds of change in the text.
@@ -39,7 +39,7 @@ func (r *Diff) WriteText(w io.Writer) error {
 	}
 
 	out := bufio.NewWriter(w) // it keeps the first error for Flush
-	fmt.Fprint(out, aligned(t.String()))
+	fmt.Fprint(out, display.Aligned(t.String()))
 	writeKeyDiffs(out, r.Keys)
 	return out.Flush()
 }
@@ -70,7 +70,7 @@ func (t *text) diffTotals(r *Diff) {
 	t.line("unchanged\t%d\t%s\t%s\t", r.Unchanged, same, same)
 
 	if r.Encrypted > 0 {
-		t.line("\nKubernetes has encrypted %s among those changed or recreated. Such a value differs after every write, even if the object is the same.", cluster.Count(int(r.Encrypted), "key"))
+		t.line("\nKubernetes has encrypted %s among those changed or recreated. Such a value differs after every write, even if the object is the same.", display.Count(int(r.Encrypted), "key"))
 	}
 }
 
@@ -93,7 +93,7 @@ func (t *text) diffGroups(r *Diff) {
 		t.diffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
 	}
 	if n := len(r.ControlPlanes) - fewRows; n > 0 {
-		t.line("\n-w json has the resources of %s.", cluster.Count(n, "more control plane"))
+		t.line("\n-w json has the resources of %s.", display.Count(n, "more control plane"))
 	}
 
 	t.diffTable("PREFIX", r.kinds(), r.Prefixes, manyRows)

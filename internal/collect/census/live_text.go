@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // rateHeadings are those of the cells that rates returns.
@@ -22,7 +22,7 @@ func (l *Live) WriteText(w io.Writer) error {
 		t.line("No write or deletion arrived in %.1f s on %s, at revision %d. A watch shows no reads and no rejected writes.", l.Seconds, plain(l.Member), l.To)
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
-			cluster.Count(int(l.Writes), "write"), cluster.Count(int(l.Deletions), "deletion"), size(l.Bytes), l.Seconds, plain(l.Member), l.From, l.To)
+			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), size(l.Bytes), l.Seconds, plain(l.Member), l.From, l.To)
 		t.liveGroups(l)
 		t.writers(l.Writers)
 		t.hotKeys("KEY WITH MOST BYTES", l.MostBytes)
@@ -32,7 +32,7 @@ func (l *Live) WriteText(w io.Writer) error {
 	if notes := append(l.Quota.notes(), l.notes()...); len(notes) > 0 {
 		t.line("\n* %s", strings.Join(notes, "\n* "))
 	}
-	_, err := io.WriteString(w, aligned(t.String()))
+	_, err := io.WriteString(w, display.Aligned(t.String()))
 	return err
 }
 
@@ -68,7 +68,7 @@ func (t *text) liveGroups(l *Live) {
 			name += " in " + plain(g.ControlPlane)
 		}
 		if len(g.Writers) > 0 {
-			writer = fmt.Sprintf("%s (%d %%)", plain(g.Writers[0].Name), cluster.Percent(float64(g.Writers[0].Writes)/float64(g.Writes)))
+			writer = fmt.Sprintf("%s (%d %%)", plain(g.Writers[0].Name), display.Percent(float64(g.Writers[0].Writes)/float64(g.Writes)))
 		}
 		t.line("%s\t%s\t%s\t%s", name, g.rates(), plain(g.Namespace), writer)
 	}
@@ -78,7 +78,7 @@ func (t *text) liveGroups(l *Live) {
 		for _, g := range hidden {
 			others.add(g.Traffic)
 		}
-		t.line("%s\t%s\t\t", cluster.Count(len(hidden), "other"), others.per(max(l.Seconds, minSeconds)).rates())
+		t.line("%s\t%s\t\t", display.Count(len(hidden), "other"), others.per(max(l.Seconds, minSeconds)).rates())
 	}
 	t.line("total\t%s\t\t", l.rates())
 }
@@ -117,7 +117,7 @@ func (l *Live) notes() (notes []string) {
 			"A write that only removes fields is attributed to an earlier writer, and a deletion to none.")
 	}
 	if l.Encrypted > 0 {
-		notes = append(notes, fmt.Sprintf("The writer of %s is unknown, because of encryption.", cluster.Count(int(l.Encrypted), "value")))
+		notes = append(notes, fmt.Sprintf("The writer of %s is unknown, because of encryption.", display.Count(int(l.Encrypted), "value")))
 	}
 	if l.KeysEstimated {
 		notes = append(notes, fmt.Sprintf("More than %d keys changed, so the figures of single keys are estimates: "+
@@ -160,13 +160,13 @@ func roughly(seconds float64) string {
 	const minute, hour, day = 60, 3600, 86400
 	switch {
 	case seconds < 2*minute:
-		return "about " + cluster.Count(int(seconds), "second")
+		return "about " + display.Count(int(seconds), "second")
 	case seconds < 2*hour:
-		return "about " + cluster.Count(int(seconds/minute), "minute")
+		return "about " + display.Count(int(seconds/minute), "minute")
 	case seconds < 2*day:
-		return "about " + cluster.Count(int(seconds/hour), "hour")
+		return "about " + display.Count(int(seconds/hour), "hour")
 	case seconds < 365*day:
-		return "about " + cluster.Count(int(seconds/day), "day")
+		return "about " + display.Count(int(seconds/day), "day")
 	}
 	return "more than a year"
 }

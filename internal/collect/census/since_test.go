@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -162,7 +163,7 @@ func TestSinceAfterRegrouping(t *testing.T) {
 
 		var got text
 		got.growth(c.Growth)
-		if s := aligned(got.String()); !strings.Contains(s, e.want) || strings.Contains(s, " -") {
+		if s := display.Aligned(got.String()); !strings.Contains(s, e.want) || strings.Contains(s, " -") {
 			t.Errorf("%s: %s", name, s)
 		}
 	}

@@ -5,10 +5,9 @@ import (
 	"io"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // How many rows the text has. JSON has all.
@@ -39,7 +38,7 @@ func (c *Census) WriteText(w io.Writer) error {
 	t.notes(c)
 	t.keys("LARGEST KEY", c.Largest)
 	t.keys("MOST REWRITTEN KEY", c.Rewritten)
-	_, err := io.WriteString(w, aligned(t.String()))
+	_, err := io.WriteString(w, display.Aligned(t.String()))
 	return err
 }
 
@@ -52,18 +51,6 @@ type text struct {
 
 func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
 
-// aligned aligns the columns of each table in a text. A line without tabs ends a table.
-func aligned(text string) string {
-	var padded, trimmed strings.Builder
-	tw := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
-	fmt.Fprint(tw, text)
-	_ = tw.Flush()
-	for line := range strings.Lines(padded.String()) { // an empty last cell leaves blanks
-		fmt.Fprintln(&trimmed, strings.TrimRight(line, " \n"))
-	}
-	return trimmed.String()
-}
-
 // share returns three cells: a size, its percentage of the file, and a bar.
 func (t *text) share(n int64) string {
 	fraction := float64(n) / float64(max(t.total, 1))
@@ -74,7 +61,7 @@ func size(n int64) string {
 	if n < 1<<10 {
 		return fmt.Sprintf("%d B", n)
 	}
-	return cluster.Bytes(float64(n))
+	return display.Bytes(float64(n))
 }
 
 // kubernetes prints each control plane by itself, because equal names in two of them have nothing
@@ -94,7 +81,7 @@ func (t *text) kubernetes(k *Kubernetes) {
 		t.controlPlane(p, fewRows)
 	}
 	if n := len(k.ControlPlanes) - fewRows; n > 0 {
-		t.line("\n-w json has the resources of %s.", cluster.Count(n, "more control plane"))
+		t.line("\n-w json has the resources of %s.", display.Count(n, "more control plane"))
 	}
 }
 
@@ -103,7 +90,7 @@ func (t *text) controlPlane(p ControlPlane, rows int) {
 	for _, g := range first(p.Resources, rows) {
 		namespace := ""
 		if g.Namespace != "" {
-			namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), cluster.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
+			namespace = fmt.Sprintf("%s (%d %%)", plain(g.Namespace), display.Percent(float64(g.NamespaceBytes)/float64(g.Stored())))
 		}
 		t.line("%s\t%s\t%d\t%d\t%s", plain(g.Name), t.share(g.Stored()), g.Keys, g.OldRevisions, namespace)
 	}
@@ -138,7 +125,7 @@ func (t *text) notes(c *Census) {
 	// add adds a note about n things, unless there are none.
 	add := func(n int, thing, format string, args ...any) {
 		if n > 0 {
-			notes = append(notes, fmt.Sprintf(format, append([]any{cluster.Count(n, thing)}, args...)...))
+			notes = append(notes, fmt.Sprintf(format, append([]any{display.Count(n, thing)}, args...)...))
 		}
 	}
 
@@ -146,7 +133,7 @@ func (t *text) notes(c *Census) {
 		notes = k.advice()
 		if k.Managed > 0 {
 			notes = append(notes, fmt.Sprintf("%s of the objects (%d %%) are managed fields, in which Kubernetes notes who has set which field.",
-				size(k.Managed), cluster.Percent(float64(k.Managed)/float64(k.Bytes))))
+				size(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
 		add(int(k.Encrypted), "object", "Only the key and size are known of %s, because of encryption.")
 	}

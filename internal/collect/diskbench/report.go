@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // Schema identifies the JSON format of reports. A change that existing readers would
@@ -133,15 +133,12 @@ func (r *Report) WriteText(to io.Writer) error {
 	fmt.Fprintf(&text, "  appends of %d B to preallocated segments of %d MB, each followed by a sync\n\n", r.RecordSize, r.SegmentSize/1_000_000)
 	fmt.Fprintf(&text, "  %d syncs in %s: %.0f/s\n\n", r.Sync.Count, seconds(&r.Duration), r.Throughput)
 
-	d, table := r.Sync, tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	d, table := r.Sync, &strings.Builder{}
 	fmt.Fprint(table, "  latency\tmin\tmean\tp50\tp95\tp99\tp99.9\tmax\n  sync")
 	for _, value := range []*float64{d.Min, d.Mean, d.P50, d.P95, d.P99, d.P999, d.Max} {
 		fmt.Fprint(table, "\t", seconds(value))
 	}
-	fmt.Fprintln(table)
-	if err := table.Flush(); err != nil {
-		return err
-	}
+	text.WriteString(display.Aligned(table.String()))
 
 	fmt.Fprintf(&text, "  longest write before a sync: %s\n\n", seconds(r.LongestWrite))
 	if r.Stopped != "" && r.Verdict != Unknown {
@@ -158,15 +155,8 @@ func (r *Report) WriteText(to io.Writer) error {
 
 // seconds prints a time with three significant digits, or a dash if it was not measured.
 func seconds(s *float64) string {
-	switch {
-	case s == nil:
+	if s == nil {
 		return "-"
-	case *s >= 99.95:
-		return fmt.Sprintf("%.0f s", *s)
-	case *s >= 0.9995:
-		return fmt.Sprintf("%.3g s", *s)
-	case *s >= 0.0009995:
-		return fmt.Sprintf("%.3g ms", *s*1e3)
 	}
-	return fmt.Sprintf("%.3g µs", *s*1e6)
+	return display.PreciseSeconds(*s)
 }

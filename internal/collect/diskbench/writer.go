@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 const (
@@ -148,7 +148,7 @@ func checkSpace(space disk.Space, known bool) error {
 		return errors.New("the free space is unknown")
 	case space.Free < segmentSize+space.Reserve():
 		return fmt.Errorf("not enough space: %s are free, but the benchmark needs %s and leaves %s for other programs",
-			cluster.Bytes(float64(space.Free)), cluster.Bytes(segmentSize), cluster.Bytes(float64(space.Reserve())))
+			display.Bytes(float64(space.Free)), display.Bytes(segmentSize), display.Bytes(float64(space.Reserve())))
 	}
 	return nil
 }

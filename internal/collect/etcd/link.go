@@ -13,6 +13,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 var (
@@ -219,6 +221,23 @@ func (d *Dialer) dialFuncFor(a Address) dialFunc {
 		}
 		return conn, err
 	}
+}
+
+// connectTimeout is enough for the one retransmission of a lost SYN, and short enough for diagnose.
+const connectTimeout = 1500 * time.Millisecond
+
+// Connect opens a connection and closes it again, without sending anything. It returns why that
+// failed, or nil.
+func (d *Dialer) Connect(ctx context.Context, a Address) *cluster.Failure {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+
+	conn, err := d.dialFuncFor(a)(ctx, func() {})
+	if err != nil {
+		return &cluster.Failure{Reason: ConnectionReason(err), Text: shorten(err.Error())}
+	}
+	_ = conn.Close() // Nothing was sent.
+	return nil
 }
 
 // logLocalhost logs which of its addresses localhost has led to, if that is new.

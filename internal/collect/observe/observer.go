@@ -65,6 +65,7 @@ type Observer struct {
 	cancel     context.CancelFunc
 	rounds     rounds
 	misses     misses
+	peerPorts  peerPorts
 	begun      atomic.Uint64    // rounds that were started
 	background background.Group // searches for members, and checks of advertised URLs
 	secure     atomic.Bool      // every configured endpoint is https

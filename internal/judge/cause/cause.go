@@ -9,7 +9,6 @@ package cause
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -83,12 +82,4 @@ func (all findings) on(member string, kinds ...Kind) bool {
 // worstFirst returns the members in descending order of a figure.
 func worstFirst(members []Member, figure func(Member) float64) []Member {
 	return slices.SortedStableFunc(slices.Values(members), func(a, b Member) int { return cmp.Compare(figure(b), figure(a)) })
-}
-
-// list joins words as in a sentence.
-func list(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
-	}
-	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
 }

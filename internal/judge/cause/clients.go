@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // These loads are far above those of a large Kubernetes cluster at rest. All are per second.
@@ -37,13 +37,13 @@ func largeReads(e Evidence, earlier findings) []Finding {
 		f := Finding{Kind: LargeReads, Member: m.Label}
 		switch bytes := l.readBytes(); {
 		case bytes >= manyReadBytes && bytes/ranges >= largeResponse:
-			f.Text = fmt.Sprintf("Clients make large reads on member %s: it returns %s a second.", m.Label, cluster.Bytes(bytes))
+			f.Text = fmt.Sprintf("Clients make large reads on member %s: it returns %s a second.", m.Label, display.Bytes(bytes))
 		case earlier.on(m.Label, Maintenance) || l.sentSnapshot() || e.flooded():
 			continue // They take CPU time too.
 		case cpu >= workingCPU && l.RangeBusy.Or(0) >= workingCPU && l.RangeBusy.Or(0)/ranges >= longRead && !earlier.on(m.Label, Disk):
-			f.Text = fmt.Sprintf("Clients make large reads on member %s: one takes %s on average.", m.Label, duration(l.RangeBusy.Or(0)/ranges))
+			f.Text = fmt.Sprintf("Clients make large reads on member %s: one takes %s on average.", m.Label, display.Seconds(l.RangeBusy.Or(0)/ranges))
 		case e.worksAlone(m) && cpu/ranges >= longRead && l.SlowRequests.Or(0) > 0 && l.WatchEvents.Or(0) < manyWrites:
-			f.Text = fmt.Sprintf("Clients make large reads on member %s: it uses %s of CPU time for each.", m.Label, duration(cpu/ranges))
+			f.Text = fmt.Sprintf("Clients make large reads on member %s: it uses %s of CPU time for each.", m.Label, display.Seconds(cpu/ranges))
 		default:
 			continue
 		}
@@ -55,7 +55,7 @@ func largeReads(e Evidence, earlier findings) []Finding {
 			f.Text = fmt.Sprintf("Clients make large reads on member %s: a few of them keep it busy.", m.Label)
 		}
 		if sent, known := l.SentBytes.Get(); known {
-			f.Figures = append(f.Figures, m.figure("sends %s a second to clients", cluster.Bytes(sent)))
+			f.Figures = append(f.Figures, m.figure("sends %s a second to clients", display.Bytes(sent)))
 		}
 		if l.CPU.OK {
 			f.Figures = append(f.Figures, m.figure("uses %.2f cores", cpu))
@@ -101,7 +101,7 @@ func writeFlood(e Evidence, _ findings) []Finding {
 	l := source.load()
 	rate := fmt.Sprintf("%.0f writes", l.Proposals.Or(0))
 	if written, known := l.WrittenBytes.Get(); known {
-		rate += " with " + cluster.Bytes(written)
+		rate += " with " + display.Bytes(written)
 	}
 	f := Finding{
 		Kind:    Writes,
@@ -110,7 +110,7 @@ func writeFlood(e Evidence, _ findings) []Finding {
 	}
 	for _, m := range e.Members {
 		if pending := m.load().Pending.Or(0); pending > 0 {
-			f.Figures = append(f.Figures, m.figure("%s pending", cluster.Count(int(pending), "proposal")))
+			f.Figures = append(f.Figures, m.figure("%s pending", display.Count(int(pending), "proposal")))
 		}
 	}
 	return []Finding{f}

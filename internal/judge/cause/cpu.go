@@ -3,6 +3,8 @@ package cause
 import (
 	"fmt"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 const (
@@ -25,8 +27,8 @@ func starvedProcesses(e Evidence, earlier findings) []Finding {
 		f := Finding{
 			Kind: CPU, Member: m.Label,
 			Text: fmt.Sprintf("Member %s does not get enough CPU time: reads that need neither its disk nor its peers take up to %s, instead of %s.",
-				m.Label, duration(p.P90), duration(p.Min)),
-			Figures: []string{m.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, duration(noticeable))},
+				m.Label, display.Seconds(p.P90), display.Seconds(p.Min)),
+			Figures: []string{m.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))},
 		}
 		if used, known := m.load().CPU.Get(); known {
 			f.Figures = append(f.Figures, m.figure("uses %.2f cores; a value that stays the same is a limit", used))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -34,14 +35,14 @@ func slowDisks(e Evidence, earlier findings) []Finding {
 		f := Finding{Kind: Disk, Member: m.Label}
 		switch {
 		case mostlySlow(l.Fsyncs) && (!maintained || len(e.Members) == 1 || mean(l.Fsyncs) > 4*slowSync) && !e.saturatesAllDisks(m):
-			f.Text = fmt.Sprintf("The disk of member %s is slow: a WAL fsync takes %s on average.", m.Label, duration(mean(l.Fsyncs)))
+			f.Text = fmt.Sprintf("The disk of member %s is slow: a WAL fsync takes %s on average.", m.Label, display.Seconds(mean(l.Fsyncs)))
 		case maintained:
 			continue
 		case m.stoodStill():
-			f.Text = fmt.Sprintf("The disk of member %s stood still: one sync took about %s.", m.Label, duration(l.longestSync()))
+			f.Text = fmt.Sprintf("The disk of member %s stood still: one sync took about %s.", m.Label, display.Seconds(l.longestSync()))
 		case m.Serializable.Count == 0 && m.Serializable.TimedOut > 0 && l.Fsyncs.Count+l.Commits.Count == 0 && !l.sentSnapshot():
 			f.Text = fmt.Sprintf("The disk of member %s seems to hang: its process answers, but finishes no sync and no read.", m.Label)
-			f.Figures = []string{m.figure("%s timed out, while its metrics were read", cluster.Count(m.Serializable.TimedOut, "serializable read"))}
+			f.Figures = []string{m.figure("%s timed out, while its metrics were read", display.Count(m.Serializable.TimedOut, "serializable read"))}
 		default:
 			continue
 		}
@@ -107,12 +108,12 @@ func busyDisks(e Evidence) []Finding {
 			f.Figures = []string{m.figure("spends %.0f %% of the time waiting for its disk", 100*busy)}
 		}
 		if n := m.spikes(); n >= 3 {
-			f.Text = fmt.Sprintf("The disk of member %s is slow at times: %d of %d syncs took more than %s.", m.Label, n, l.Fsyncs.Count+l.Commits.Count, duration(spike))
+			f.Text = fmt.Sprintf("The disk of member %s is slow at times: %d of %d syncs took more than %s.", m.Label, n, l.Fsyncs.Count+l.Commits.Count, display.Seconds(spike))
 			f.Figures = append(f.Figures, syncFigures(m)...)
 		}
 		if p99, known := l.FsyncP99.Get(); known && e.Limits.FsyncP99 > 0 && p99 > e.Limits.FsyncP99 && m.Serializable.TimedOut == 0 {
-			f.Text = fmt.Sprintf("The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", m.Label, duration(p99))
-			f.Figures = slices.Insert(f.Figures, 0, m.figure("WAL fsync p99 is %s", duration(p99)))
+			f.Text = fmt.Sprintf("The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", m.Label, display.Seconds(p99))
+			f.Figures = slices.Insert(f.Figures, 0, m.figure("WAL fsync p99 is %s", display.Seconds(p99)))
 		}
 		if f.Text != "" {
 			found = append(found, f)
@@ -135,15 +136,15 @@ func syncFigures(m Member) []string {
 	l := m.load()
 	var parts []string
 	if l.Fsyncs.Count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of %s on average", cluster.Count(int(l.Fsyncs.Count), "WAL fsync"), duration(mean(l.Fsyncs))))
+		parts = append(parts, fmt.Sprintf("%s of %s on average", display.Count(int(l.Fsyncs.Count), "WAL fsync"), display.Seconds(mean(l.Fsyncs))))
 	}
 	if l.Commits.Count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of %s on average", cluster.Count(int(l.Commits.Count), "backend commit"), duration(mean(l.Commits))))
+		parts = append(parts, fmt.Sprintf("%s of %s on average", display.Count(int(l.Commits.Count), "backend commit"), display.Seconds(mean(l.Commits))))
 	}
 	if len(parts) == 0 {
 		return nil
 	}
-	return []string{m.figure("%s", list(parts))}
+	return []string{m.figure("%s", display.List(parts))}
 }
 
 // mean is 0 without observations.

@@ -27,6 +27,7 @@ type Member struct {
 	Label           string
 	Leader, Learner bool
 	Down            bool // it does not answer now
+	Unstarted       bool // it has never answered
 	Restarted       bool // in the period
 	// Isolated: it answers, but has no leader, although enough members run to elect one.
 	Isolated bool
@@ -185,15 +186,4 @@ func (m Member) figure(format string, args ...any) string {
 // others returns all members but m.
 func (e Evidence) others(m Member) []Member {
 	return slices.DeleteFunc(slices.Clone(e.Members), func(other Member) bool { return other.Label == m.Label })
-}
-
-// duration formats seconds in a suitable unit.
-func duration(seconds float64) string {
-	switch {
-	case seconds >= 1:
-		return fmt.Sprintf("%.1f s", seconds)
-	case seconds >= 0.01:
-		return fmt.Sprintf("%.0f ms", 1000*seconds)
-	}
-	return fmt.Sprintf("%.1f ms", 1000*seconds)
 }

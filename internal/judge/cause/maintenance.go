@@ -3,6 +3,7 @@ package cause
 import (
 	"fmt"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -32,14 +33,14 @@ func maintenance(e Evidence, _ findings) []Finding {
 			f.Text = fmt.Sprintf("Member %s is being defragmented, and serves no requests until that has ended.", m.Label)
 			f.Figures = []string{m.figure("a defragmentation is running")}
 		case took >= minMaintenance && took >= m.longestWait()/4: // A short operation must not excuse a long stall.
-			f.Text = fmt.Sprintf("Member %s was %s for %s, and its requests waited for that.", m.Label, operation, duration(took))
-			f.Figures = []string{m.figure("%s for %s", operation, duration(took))}
+			f.Text = fmt.Sprintf("Member %s was %s for %s, and its requests waited for that.", m.Label, operation, display.Seconds(took))
+			f.Figures = []string{m.figure("%s for %s", operation, display.Seconds(took))}
 		default:
 			continue
 		}
 
 		if m.Serializable.Count > 0 {
-			f.Figures = append(f.Figures, m.figure("the slowest serializable read took %s", duration(m.Serializable.Max)))
+			f.Figures = append(f.Figures, m.figure("the slowest serializable read took %s", display.Seconds(m.Serializable.Max)))
 		}
 		found = append(found, f)
 	}

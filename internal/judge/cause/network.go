@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -37,7 +38,7 @@ func network(e Evidence, earlier findings) []Finding {
 		leader := distant[i]
 		found = append(found, Finding{
 			Kind:    Network,
-			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", leader.Label, duration(leader.peerDelay())),
+			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", leader.Label, display.Seconds(leader.peerDelay())),
 			Figures: readFigures(distant...),
 		})
 		distant = nil
@@ -45,7 +46,7 @@ func network(e Evidence, earlier findings) []Finding {
 	for _, m := range distant {
 		found = append(found, Finding{
 			Kind: Network, Member: m.Label,
-			Text:    fmt.Sprintf("The network between member %s and the leader is slow: a round trip takes at least %s.", m.Label, duration(m.peerDelay())),
+			Text:    fmt.Sprintf("The network between member %s and the leader is slow: a round trip takes at least %s.", m.Label, display.Seconds(m.peerDelay())),
 			Figures: readFigures(m),
 		})
 	}
@@ -54,7 +55,7 @@ func network(e Evidence, earlier findings) []Finding {
 		if len(found) == 0 && m.farFromMonitor(e.Limits.Read) && e.readsAreSlow() && m.sound(earlier) {
 			found = append(found, Finding{
 				Kind: Network, Member: m.Label, FromMonitor: true,
-				Text:    fmt.Sprintf("The network between etcd-monitor and member %s is slow: every request takes at least %s.", m.Label, duration(m.fastestRead())),
+				Text:    fmt.Sprintf("The network between etcd-monitor and member %s is slow: every request takes at least %s.", m.Label, display.Seconds(m.fastestRead())),
 				Figures: readFigures(m),
 			})
 		}
@@ -98,9 +99,9 @@ func isolatedMembers(e Evidence, earlier findings) []Finding {
 		return nil
 	}
 
-	f := Finding{Kind: Network, Text: fmt.Sprintf("Members %s are cut off from their peers: they answer, but have no leader.", list(labels)), Figures: figures}
+	f := Finding{Kind: Network, Text: fmt.Sprintf("Members %s are cut off from their peers: they answer, but have no leader.", display.List(labels)), Figures: figures}
 	if !leads {
-		f.Text = fmt.Sprintf("Members %s answer, but elect no leader: they are cut off from each other, unless all their disks stand still.", list(labels))
+		f.Text = fmt.Sprintf("Members %s answer, but elect no leader: they are cut off from each other, unless all their disks stand still.", display.List(labels))
 	}
 	if len(labels) == 1 {
 		f.Member, f.Text = labels[0], fmt.Sprintf("Member %s is cut off from its peers: it answers, but has no leader.", labels[0])
@@ -148,9 +149,9 @@ func (e Evidence) voters() (n int) {
 func readFigures(members ...Member) []string {
 	var figures []string
 	for _, m := range members {
-		figure := m.figure("the fastest serializable read took %s", duration(m.Serializable.Min))
+		figure := m.figure("the fastest serializable read took %s", display.Seconds(m.Serializable.Min))
 		if m.Linearizable.Count > 0 {
-			figure += ", the fastest linearizable one " + duration(m.Linearizable.Min)
+			figure += ", the fastest linearizable one " + display.Seconds(m.Linearizable.Min)
 		}
 		figures = append(figures, figure)
 	}
@@ -165,8 +166,8 @@ func slowPeers(e Evidence) []Finding {
 		if p99, known := m.load().PeerP99.Get(); known && p99 > slowPeerP99 {
 			found = append(found, Finding{
 				Kind: Network, Member: m.Label,
-				Text:    fmt.Sprintf("The network of member %s is slow at times: 1 in 100 round trips to its peers takes %s or longer.", m.Label, duration(p99)),
-				Figures: []string{m.figure("p99 round trip to its peers is %s", duration(p99))},
+				Text:    fmt.Sprintf("The network of member %s is slow at times: 1 in 100 round trips to its peers takes %s or longer.", m.Label, display.Seconds(p99)),
+				Figures: []string{m.figure("p99 round trip to its peers is %s", display.Seconds(p99))},
 			})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -40,7 +41,7 @@ func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 		Text: fmt.Sprintf("The cause is unknown: %s has not stalled for minutes, and only its log shows what happened then.", member),
 	}
 	if s.Cause == cluster.StallDisk {
-		f.Kind, f.Text = Disk, fmt.Sprintf("The disk of member %s stood still for about %s.", member, duration(s.Length.Seconds()))
+		f.Kind, f.Text = Disk, fmt.Sprintf("The disk of member %s stood still for about %s.", member, display.Seconds(s.Length.Seconds()))
 	}
 	return Verdict{At: s.Ended, Symptom: symptom, Findings: []Finding{f}}
 }
@@ -71,11 +72,11 @@ func (e Evidence) slowness() string {
 		case p.TimedOut+m.Serializable.TimedOut > 0:
 			return fmt.Sprintf("Reads through member %s timed out.", m.Label)
 		case e.Limits.Read > 0 && p.Count >= fewProbes && p.P90 > e.Limits.Read:
-			return fmt.Sprintf("1 in 10 linearizable reads through member %s took %s or longer.", m.Label, duration(p.P90))
+			return fmt.Sprintf("1 in 10 linearizable reads through member %s took %s or longer.", m.Label, display.Seconds(p.P90))
 		case max(p.Max, m.Serializable.Max) >= max(1, 10*e.Limits.Read):
-			return fmt.Sprintf("A read through member %s took %s.", m.Label, duration(max(p.Max, m.Serializable.Max)))
+			return fmt.Sprintf("A read through member %s took %s.", m.Label, display.Seconds(max(p.Max, m.Serializable.Max)))
 		case l.Fsyncs.Longest() >= 1 || l.Commits.Longest() >= 2:
-			return fmt.Sprintf("A sync of member %s took about %s.", m.Label, duration(l.longestSync()))
+			return fmt.Sprintf("A sync of member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
 		case l.SlowRequests.Or(0) >= manySlowRequests:
 			return fmt.Sprintf("Member %s took more than 100 ms for each of %.0f requests.", m.Label, l.SlowRequests.Or(0))
 		case e.Limits.FsyncP99 > 0 && l.FsyncP99.Or(0) > e.Limits.FsyncP99, e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
@@ -98,7 +99,7 @@ func unknownCause(e Evidence) Finding {
 		}
 		return all
 	}
-	stopped := labels(Member.stopped)
+	stopped, unstarted := labels(Member.stopped), labels(func(m Member) bool { return m.Unstarted })
 	unmeasured := labels(func(m Member) bool { return !m.Load.OK })
 	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < fewProbes })
 	paused := labels(func(m Member) bool {
@@ -109,16 +110,18 @@ func unknownCause(e Evidence) Finding {
 
 	var why string
 	switch {
+	case len(unstarted) > 0:
+		why = display.List(unstarted) + " never started, and only the log shows why"
 	case len(stopped) > 0:
-		why = list(stopped) + " stopped answering, and only the log shows why"
+		why = display.List(stopped) + " stopped answering, and only the log shows why"
 	case len(unmeasured) > 0:
-		why = "the metrics of " + list(unmeasured) + " were not read, which would show disks, load and maintenance"
+		why = "the metrics of " + display.List(unmeasured) + " were not read, which would show disks, load and maintenance"
 	case len(paused) > 0:
-		why = list(paused) + " did not answer for a while, as if the process or the network had been paused; the log would show which"
+		why = display.List(paused) + " did not answer for a while, as if the process or the network had been paused; the log would show which"
 	case len(unprobed) > 0:
-		why = "there are too few latency probes of " + list(unprobed) + ", which would show a lack of CPU time and a slow network"
+		why = "there are too few latency probes of " + display.List(unprobed) + ", which would show a lack of CPU time and a slow network"
 	case len(suspect) > 0:
-		why = "the few syncs of " + list(suspect) + " were slow, which is too little to blame the disk; a longer observation would decide it"
+		why = "the few syncs of " + display.List(suspect) + " were slow, which is too little to blame the disk; a longer observation would decide it"
 	case e.Election:
 		why = "disks, load and network are normal now; the log would show whether the leadership was moved on purpose"
 	default:

@@ -3,8 +3,8 @@ package space
 import (
 	"fmt"
 	"math"
-	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -22,37 +22,23 @@ func QuotaFlag(quotas map[cluster.ID]cluster.Quota) string {
 	return ""
 }
 
-// Advice is a text that ends with a colon if commands follow.
-type Advice struct {
-	Text     string
-	Commands []string
-}
-
-// String returns the advice as one paragraph.
-func (a Advice) String() string {
-	if len(a.Commands) == 0 {
-		return a.Text
-	}
-	return a.Text + " `" + strings.Join(a.Commands, "`, then `") + "`."
-}
-
 // Usage describes the size of the database, as a sentence without its period.
 func (d Database) Usage() string {
 	role := ""
 	if d.Learner {
 		role = "the learner "
 	}
-	text := "The database of " + role + d.Label + " takes " + cluster.Bytes(d.Size)
+	text := "The database of " + role + d.Label + " takes " + display.Bytes(d.Size)
 	if d.Quota > 0 && !math.IsInf(d.Quota, 1) {
-		text += " of a quota of " + cluster.Bytes(d.Quota)
+		text += " of a quota of " + display.Bytes(d.Quota)
 	}
 	return text
 }
 
 // ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
 // new file, which etcd could not open if it stayed root's.
-func ShrinkLearner(d Database) Advice {
-	return Advice{
+func ShrinkLearner(d Database) display.Step {
+	return display.Step{
 		Text: d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. " +
 			"On its host, with its data directory in place of /var/lib/etcd:",
 		Commands: []string{
@@ -63,13 +49,13 @@ func ShrinkLearner(d Database) Advice {
 }
 
 // RaiseQuota says how to give a member the quota of the others.
-func (s Survey) RaiseQuota(d Database) Advice {
+func (s Survey) RaiseQuota(d Database) display.Step {
 	other := s.Largest()
-	flag, has := fmt.Sprintf("%.0f", other.Quota), cluster.Bytes(other.Quota)
+	flag, has := fmt.Sprintf("%.0f", other.Quota), display.Bytes(other.Quota)
 	if math.IsInf(other.Quota, 1) {
 		flag, has = "-1", "no limit"
 	}
-	return Advice{
+	return display.Step{
 		Text: fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
 			"Give etcd on the host of %s the flag --quota-backend-bytes=%s, which needs a restart. %s "+
 			"Restart it while the other members are healthy:",

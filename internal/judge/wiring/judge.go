@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -88,7 +89,7 @@ func (r *Report) conclude() {
 
 	r.Summary = "No problem found."
 	if n := len(critical) + len(warnings); n > 0 {
-		r.Summary = fmt.Sprintf("%s found, %d critical.", cluster.Count(n, "problem"), len(critical))
+		r.Summary = fmt.Sprintf("%s found, %d critical.", display.Count(n, "problem"), len(critical))
 	}
 	var subjects []string
 	for _, u := range r.NotChecked {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -130,10 +131,10 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	f := Finding{Code: "series_missing", Severity: criticalIf(pages), Advice: filterAdvice}
 	var effects []string
 	if len(disarmed) > 0 {
-		effects = append(effects, cluster.Count(len(disarmed), "alert")+" cannot fire")
+		effects = append(effects, display.Count(len(disarmed), "alert")+" cannot fire")
 	}
 	if len(v.Impaired) > 0 {
-		effects = append(effects, cluster.Count(len(v.Impaired), "alert")+" may be wrong")
+		effects = append(effects, display.Count(len(v.Impaired), "alert")+" may be wrong")
 	}
 	f.Text = fmt.Sprintf("%s, for lack of %s.", strings.Join(effects, " and "), some(unique(lacks)))
 

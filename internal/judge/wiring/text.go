@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -94,8 +94,8 @@ func (r *Report) checked() (lines []string) {
 	}
 	for _, route := range r.Routes {
 		lines = append(lines,
-			fmt.Sprintf("%s of %s would reach %s", cluster.Count(len(route.Alerts), "critical alert"),
-				cluster.Count(len(route.Clusters), "cluster"), describe(route.Receivers)),
+			fmt.Sprintf("%s of %s would reach %s", display.Count(len(route.Alerts), "critical alert"),
+				display.Count(len(route.Clusters), "cluster"), describe(route.Receivers)),
 			"  such as "+labels(route.Example).String())
 	}
 	return lines

@@ -8,7 +8,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 const (
@@ -162,8 +164,8 @@ func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
 	}
 
 	// Health is judged over minutes, so it may be poor although no period was.
-	i := slices.IndexFunc(v.Health.Reasons, func(r cluster.HealthReason) bool { return slices.Contains(slowReasons, r.Code) })
-	if i < 0 {
+	reason, found := v.Health.CallsForCause()
+	if !found {
 		return oldStall(v)
 	}
 	for j := range e.Members {
@@ -172,15 +174,15 @@ func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
 			e.Members[j].Load = cluster.Known(load)
 		}
 	}
-	return new(cause.Explain(e, v.Health.Reasons[i].Text, now))
+	return new(cause.Explain(e, reason.Text, now))
 }
 
 // oldStall explains the last stall of a member that is still degraded by its stalls; nil if none is.
 func oldStall(v *View) *cause.Verdict {
-	for _, r := range v.Health.Reasons {
+	for _, r := range v.Health.Findings {
 		for i := range v.Verdict.Members {
 			m := &v.Verdict.Members[i]
-			if m.Label == r.Member && (r.Code == "member_stalled" || r.Code == "member_stalls_repeatedly") {
+			if m.Label == r.Member && (r.ID == check.MemberStalled || r.ID == check.MemberStallsRepeatedly) {
 				return new(cause.OfStall(m.Label, v.Stalls[m.ID].Last, r.Text))
 			}
 		}
@@ -188,16 +190,11 @@ func oldStall(v *View) *cause.Verdict {
 	return nil
 }
 
-// slowReasons are the reasons of health that call for a cause.
-var slowReasons = []string{
-	"quorum_lost", "partition_suspected", "member_unconfirmed",
-	"wal_fsync_slow", "backend_commit_slow", "reads_slow",
-}
-
 // evidence combines the last measurements with the verdict, in the order of its members. The caller holds mu.
 func (c *causes) evidence(v *View, election bool) cause.Evidence {
-	limits := limitsOf(v.Thresholds)
-	e := cause.Evidence{Election: election, Limits: cause.Limits{Read: limits.ReadLatency, FsyncP99: limits.WALFsyncWarning}}
+	e := cause.Evidence{Election: election, Limits: cause.Limits{
+		Read: check.Limit(v.Thresholds, config.ThresholdMaxLatency), FsyncP99: check.Limit(v.Thresholds, config.ThresholdWALFsyncWarning),
+	}}
 
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
@@ -207,7 +204,7 @@ func (c *causes) evidence(v *View, election bool) cause.Evidence {
 		}
 
 		member.Label, member.Leader, member.Learner = m.Label, m.ID == v.Verdict.Leader.Leader, m.Learner
-		member.Down = cluster.IsFalse(m.Up) || !m.Started
+		member.Down, member.Unstarted = cluster.IsFalse(m.Up) || !m.Started, !m.Started
 		member.Isolated = cluster.IsTrue(m.Partition) && cluster.IsFalse(m.HasLeader)
 		e.Members = append(e.Members, member)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // oneMember feeds causes with the intervals of a single member, ten seconds each.
@@ -19,7 +20,7 @@ type oneMember struct {
 }
 
 // interval lets one pass in which reads take that long, and returns the cause at its end.
-func (m *oneMember) interval(took time.Duration, reasons ...cluster.HealthReason) *cause.Verdict {
+func (m *oneMember) interval(took time.Duration, reasons ...check.Finding) *cause.Verdict {
 	for range 10 {
 		m.now = m.now.Add(time.Second)
 		m.causes.probed(1, observe.OpReadSerializable, probeResult{ended: m.now, took: time.Millisecond})
@@ -36,7 +37,7 @@ func (m *oneMember) interval(took time.Duration, reasons ...cluster.HealthReason
 
 	return m.causes.explain(&View{
 		Verdict:    cluster.Verdict{Members: []cluster.Member{{ID: 1, Label: "a", Started: true}}},
-		Health:     cluster.Health{Reasons: reasons},
+		Health:     check.Health{Findings: reasons},
 		Thresholds: []config.Threshold{{Name: config.ThresholdMaxLatency, Value: 0.1}},
 	}, false, m.now)
 }
@@ -70,11 +71,11 @@ func TestCauseOfPoorHealth(t *testing.T) {
 	m := oneMember{now: time.Now()}
 	m.interval(time.Millisecond)
 
-	got := m.interval(time.Millisecond, cluster.HealthReason{Code: "reads_slow", Text: "Reads are slow."})
+	got := m.interval(time.Millisecond, check.Finding{ID: check.ReadsSlow, Text: "Reads are slow."})
 	if got == nil || got.Named() || got.Symptom != "Reads are slow." {
 		t.Errorf("got %+v", got)
 	}
-	if got := m.interval(time.Millisecond, cluster.HealthReason{Code: "certificate_expiring"}); got != nil {
+	if got := m.interval(time.Millisecond, check.Finding{ID: check.CertificateExpiring}); got != nil {
 		t.Errorf("a certificate has the cause %+v", got)
 	}
 }

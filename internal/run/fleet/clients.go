@@ -9,13 +9,7 @@ import (
 )
 
 // Rate is how often clients other than etcd-monitor requested something.
-type Rate struct {
-	// Name is a method, such as KV/Range, or the version of the clients' etcd library, such as
-	// 3.6; "unknown" if they do not send it, "other" if it is not a version of etcd.
-	Name      string
-	PerSecond float64
-	Failed    float64 // requests per second that failed because of etcd; 0 for versions
-}
+type Rate = cluster.Rate
 
 // requestCount counts requests since the member started, own since we did.
 type requestCount struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -188,6 +189,8 @@ func (m *monitor) record(r observe.Round) {
 	m.publish(t.events()...)
 	m.publish(revisionEvents(&v, r.Found)...)
 	m.keepMark()
+	_, schedule := m.settings()
+	m.observer.TryPeerPorts(&v, schedule.PeerPorts)
 	if !t.late() {
 		m.lastState = m.lastState.next(v)
 	}
@@ -246,6 +249,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	for _, e := range m.observer.Members() {
 		view.Endpoints[e.Member] = e.URL
 	}
+	view.Configured, view.PeerPorts = m.config().Endpoints, m.observer.PeerPorts(&v)
 	view.Certificates = relevant(m.observer.Certificates(), now)
 	for _, adv := range m.observer.Advertised() {
 		if label, ok := labels[adv.Member]; ok {
@@ -253,9 +257,15 @@ func (m *monitor) view(v cluster.Verdict) View {
 		}
 	}
 
-	down := map[cluster.ID]bool{} // the latency of a member that is down would be an old one
+	// The figures of a member that is down would be old ones.
+	down := map[cluster.ID]bool{}
 	for i := range v.Members {
-		down[v.Members[i].ID] = cluster.IsFalse(v.Members[i].Up)
+		if id := v.Members[i].ID; cluster.IsFalse(v.Members[i].Up) {
+			down[id] = true
+			delete(view.Disks, id)
+			delete(view.FewSyncs, id)
+			delete(view.Usage, id)
+		}
 	}
 	for _, l := range sum.Latency {
 		if label, ok := labels[l.Member]; ok && !down[l.Member] {
@@ -264,13 +274,17 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 
 	view.BlindSpots = m.blindSpots(&view, cfg, schedule)
-	view.Health = cluster.Assess(circumstances(&view, now))
+	view.Health = check.Assess(view.Evidence(now))
 	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causePeriod), v.Term)), now)
+	if view.Cause != nil {
+		view.Health = view.Health.With(check.CauseFindings(view.Cause, now)...)
+	}
+
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {
-		m.problems.end(view.Health.Reasons, v.Start)
+		m.problems.end(view.Health.Findings, v.Start)
 		m.blind.update(m.log, view.BlindSpots)
 	}
-	m.problems.date(view.Health.Reasons, now)
+	m.problems.date(view.Health.Findings, now)
 	return view
 }
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/discover"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -70,7 +70,7 @@ func (d *discovery) found(r discover.Result) {
 	if r.Err == nil && !slices.Equal(r.Endpoints, d.endpoints) {
 		r.Err = d.use(r.Endpoints)
 		if r.Err == nil {
-			d.publish(about(store.EndpointsFound, fmt.Sprintf("%s found, previously %d", cluster.Count(len(r.Endpoints), "endpoint"), len(d.endpoints)),
+			d.publish(about(store.EndpointsFound, fmt.Sprintf("%s found, previously %d", display.Count(len(r.Endpoints), "endpoint"), len(d.endpoints)),
 				slog.Int("before", len(d.endpoints)), slog.Int("endpoints", len(r.Endpoints))))
 			d.endpoints, d.problem = r.Endpoints, ""
 			return

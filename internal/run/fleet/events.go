@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -164,7 +165,7 @@ func (t transition) first() []event {
 		return nil
 	}
 	leader, version := t.label(v.Leader.Leader), versionOf(v)
-	message := "Connected: " + cluster.Count(len(v.Members), "member")
+	message := "Connected: " + display.Count(len(v.Members), "member")
 	if leader != "" {
 		message += ", " + leader + " leads"
 	}
@@ -281,7 +282,7 @@ func (t transition) quorumEvents() []event {
 	up, upKnown := v.VotersUp.Get()
 	voters, votersKnown := v.Voters.Get()
 	if upKnown && votersKnown {
-		message += fmt.Sprintf(": %d of %s up", up, cluster.Count(voters, "voter"))
+		message += fmt.Sprintf(": %d of %s up", up, display.Count(voters, "voter"))
 	}
 	return []event{newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))}
 }

@@ -68,6 +68,7 @@ type Schedule struct {
 	Probe           Probe
 	KeyPrefixes     []string // changes to keys with these prefixes become events
 	Digest          bool     // read the members' own metrics
+	PeerPorts       bool     // connect to the peer ports even if no member is in trouble
 }
 
 // Probe sets how latency is sampled.

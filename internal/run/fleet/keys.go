@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -45,7 +46,7 @@ func (k *keyChanges) add(changes []observe.KeyChange) {
 
 func (k *keyChanges) event(prefix string) event {
 	prefix = cluster.SafeLabel(prefix)
-	message := fmt.Sprintf("%s to keys under %s: %s", cluster.Count(k.puts+k.deletes, "change"), prefix, strings.Join(k.keys, ", "))
+	message := fmt.Sprintf("%s to keys under %s: %s", display.Count(k.puts+k.deletes, "change"), prefix, strings.Join(k.keys, ", "))
 	return newEvent(store.KeysChanged, "", message,
 		slog.String("prefix", prefix), slog.Int("puts", k.puts), slog.Int("deletes", k.deletes), slog.Any("keys", k.keys))
 }

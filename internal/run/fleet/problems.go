@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // problemExpiry is how long a problem may be out of sight without beginning anew. Views of
@@ -20,18 +21,21 @@ type problems struct {
 	seen map[problem]problemPeriod
 }
 
-type problem struct{ code, member string }
+type problem struct {
+	id     check.ID
+	member string
+}
 
 type problemPeriod struct{ first, last time.Time }
 
-// date sets Since of each reason that lacks it, as seen at now, and forgets what is over.
-func (p *problems) date(reasons []cluster.HealthReason, now time.Time) {
+// date sets Since of each finding that lacks it, as seen at now, and forgets what is over.
+func (p *problems) date(findings []check.Finding, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	maps.DeleteFunc(p.seen, func(_ problem, s problemPeriod) bool { return now.Sub(s.last) > problemExpiry })
-	for i := range reasons {
-		r := &reasons[i]
-		id := problem{r.Code, r.Member}
+	for i := range findings {
+		r := &findings[i]
+		id := problem{r.ID, r.Member}
 		s, ok := p.seen[id]
 		if !ok {
 			s.first = now
@@ -48,13 +52,13 @@ func (p *problems) date(reasons []cluster.HealthReason, now time.Time) {
 }
 
 // end forgets the problems that were seen before a finished round began, and are not among its
-// reasons. If the round left something unknown, it may have missed them.
-func (p *problems) end(reasons []cluster.HealthReason, began time.Time) {
+// findings. If the round left something unknown, it may have missed them.
+func (p *problems) end(findings []check.Finding, began time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	maps.DeleteFunc(p.seen, func(id problem, s problemPeriod) bool {
-		return s.first.Before(began) && !slices.ContainsFunc(reasons, func(r cluster.HealthReason) bool {
-			return id == problem{r.Code, r.Member} || r.Severity == cluster.SeverityUnknown
+		return s.first.Before(began) && !slices.ContainsFunc(findings, func(r check.Finding) bool {
+			return id == problem{r.ID, r.Member} || r.Severity == cluster.SeverityUnknown
 		})
 	})
 }

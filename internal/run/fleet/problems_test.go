@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // A problem begins when it is first seen, survives a moment out of sight, and begins
@@ -18,9 +19,9 @@ func TestProblemsHaveABeginning(t *testing.T) {
 		{100 * time.Second, 0},
 		{3 * time.Minute, 3 * time.Minute},
 	} {
-		reasons := []cluster.HealthReason{{Code: "member_down", Member: "a"}, {Code: "member_down", Member: "b"}}
+		reasons := []check.Finding{{ID: check.MemberDown, Member: "a"}, {ID: check.MemberDown, Member: "b"}}
 		if c.at == 50*time.Second { // another problem does not matter
-			reasons[1].Code = "member_unknown"
+			reasons[1].ID = check.MemberUnknown
 		}
 		p.date(reasons, began.Add(c.at))
 		if got := reasons[0].Since.Sub(began); got != c.since {
@@ -34,23 +35,23 @@ func TestProblemsHaveABeginning(t *testing.T) {
 
 // A member that fails twice within a minute has not been down since the first time.
 func TestAFinishedRoundEndsProblems(t *testing.T) {
-	down := cluster.HealthReason{Code: "member_down", Member: "a"}
+	down := check.Finding{ID: check.MemberDown, Member: "a"}
 	first := time.Now()
 	for name, c := range map[string]struct {
 		began   time.Duration
-		reasons []cluster.HealthReason
+		reasons []check.Finding
 		since   time.Duration
 	}{
 		"healthy in between":       {time.Second, nil, 30 * time.Second},
-		"another member was down":  {time.Second, []cluster.HealthReason{{Code: "member_down", Member: "b"}}, 30 * time.Second},
-		"down in between":          {time.Second, []cluster.HealthReason{down}, 0},
-		"the round could not tell": {time.Second, []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}, 0},
+		"another member was down":  {time.Second, []check.Finding{{ID: check.MemberDown, Member: "b"}}, 30 * time.Second},
+		"down in between":          {time.Second, []check.Finding{down}, 0},
+		"the round could not tell": {time.Second, []check.Finding{{Severity: cluster.SeverityUnknown}}, 0},
 		"the round is older":       {-time.Second, nil, 0},
 	} {
 		var p problems
-		p.date([]cluster.HealthReason{down}, first)
+		p.date([]check.Finding{down}, first)
 		p.end(c.reasons, first.Add(c.began))
-		again := []cluster.HealthReason{down}
+		again := []check.Finding{down}
 		p.date(again, first.Add(30*time.Second))
 		if got := again[0].Since.Sub(first); got != c.since {
 			t.Errorf("%s: since %v, want %v", name, got, c.since)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 const (
@@ -157,7 +158,7 @@ func (v *View) Conclusive() bool {
 		}
 		gone = gone || f.Failure.Reason == cluster.ReasonRefused
 	}
-	return gone || !slices.ContainsFunc(v.Health.Reasons, func(r cluster.HealthReason) bool { return r.Severity == cluster.SeverityUnknown })
+	return gone || !slices.ContainsFunc(v.Health.Findings, func(r check.Finding) bool { return r.Severity == cluster.SeverityUnknown })
 }
 
 // fresh returns the newest View, if its round started at most maxAge ago.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
@@ -87,7 +88,7 @@ func TestGoodNewsIsRecent(t *testing.T) {
 // Old Views are repeated only if they cannot mislead.
 func TestOldViews(t *testing.T) {
 	view := func(quorum bool, up ...bool) *View {
-		v := &View{Health: cluster.Health{State: cluster.Degraded}}
+		v := &View{Health: check.Health{State: cluster.Degraded}}
 		v.Verdict.HasQuorum = cluster.Opt[bool]{V: quorum, OK: true}
 		for i, up := range up {
 			v.Verdict.Members = append(v.Verdict.Members, cluster.Member{ID: cluster.ID(i + 1), Up: cluster.Opt[bool]{V: up, OK: true}})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
@@ -64,8 +65,8 @@ func (m marked) readsAll(members int) View {
 func (m marked) reports(code, member string) {
 	m.t.Helper()
 	m.until(code, func(v *View) bool {
-		return v.Health.State == cluster.Unhealthy && slices.ContainsFunc(v.Health.Reasons, func(r cluster.HealthReason) bool {
-			return r.Code == code && r.Member == member
+		return v.Health.State == cluster.Unhealthy && slices.ContainsFunc(v.Health.Findings, func(r check.Finding) bool {
+			return string(r.ID) == code && r.Member == member
 		})
 	})
 }
@@ -286,7 +287,7 @@ func revisionWalk(t *testing.T, steps int) {
 		scrapers.Go(func() {
 			for ticks := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-ticks {
 				round, cancel := context.WithTimeout(ctx, time.Second)
-				if v := m.Views(round)[0]; strings.Contains(fmt.Sprint(v.Health.Reasons), "revision_unconfirmed") {
+				if v := m.Views(round)[0]; strings.Contains(fmt.Sprint(v.Health.Findings), "revision_unconfirmed") {
 					t.Errorf("a read was below the mark: %+v", v.Mark)
 				}
 				cancel()

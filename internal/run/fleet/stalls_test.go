@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -93,10 +94,10 @@ func (r *stallRig) stall(m *etcdtest.Member, length time.Duration, cause cluster
 	}
 
 	v := r.f.Latest()[0]
-	named := func(h cluster.HealthReason) bool {
-		return strings.HasPrefix(h.Code, "member_stall") && h.Member == m.Name()
+	named := func(h check.Finding) bool {
+		return strings.HasPrefix(string(h.ID), "member_stall") && h.Member == m.Name()
 	}
-	if !slices.ContainsFunc(v.Health.Reasons, named) || v.Stalls[cluster.ID(m.ID())].Total[cause] == 0 {
+	if !slices.ContainsFunc(v.Health.Findings, named) || v.Stalls[cluster.ID(m.ID())].Total[cause] == 0 {
 		r.Errorf("after the stall: %+v, %+v", v.Health, v.Stalls)
 	}
 	return found[0]

@@ -6,6 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -16,7 +17,7 @@ type View struct {
 	// Verdict always has the name of the cluster. Its Start is zero until a round
 	// has ended.
 	Verdict    cluster.Verdict
-	Health     cluster.Health
+	Health     check.Health
 	Track      cluster.Track
 	Mark       cluster.RevisionMark          // its findings are those that have not expired
 	Growth     map[cluster.ID]cluster.Growth // by member; only members that grow measurably
@@ -48,6 +49,8 @@ type View struct {
 
 	// Endpoints are the addresses at which the members last answered, by member.
 	Endpoints    map[cluster.ID]string
+	Configured   []string           // our endpoints, as configured or discovered
+	PeerPorts    []cluster.PeerPort // while a member is in trouble
 	Certificates []cluster.Certificate
 	Advertised   []Advertised
 	Rejected     []store.Rejected
@@ -94,45 +97,4 @@ type Advertised struct {
 	Member    string // label
 	URL       string
 	Reachable bool
-}
-
-// circumstances returns the facts by which the health of a cluster is judged.
-func circumstances(v *View, now time.Time) cluster.Circumstances {
-	c := cluster.Circumstances{
-		Verdict: v.Verdict, Mark: v.Mark, Quotas: v.Quotas, Growth: v.Growth, Disks: v.Disks, BlindSpots: v.BlindSpots,
-		FewSyncs: v.FewSyncs, Reads: readsOf(v), Stalls: recentStalls(v.Stalls),
-		Certificates: v.Certificates, Compaction: v.compaction(), Limits: limitsOf(v.Thresholds), Now: now,
-	}
-	for id, u := range v.Usage {
-		if slow, known := u.SlowWatchers.Get(); known && slow > 0 {
-			if c.SlowWatchers == nil {
-				c.SlowWatchers = map[cluster.ID]float64{}
-			}
-			c.SlowWatchers[id] = slow
-		}
-	}
-	if v.Hash != nil {
-		c.Diverged = v.Hash.Mismatch
-	}
-	return c
-}
-
-// limitsOf returns the thresholds that affect health.
-func limitsOf(thresholds []config.Threshold) cluster.Limits {
-	limit := make(map[string]float64, len(thresholds))
-	for _, t := range thresholds {
-		limit[t.Name] = t.Value
-	}
-	return cluster.Limits{
-		QuotaWarning:        min(limit[config.ThresholdDBQuotaRatioWarning], 1-limit[config.ThresholdMinFreeQuotaRatio]),
-		QuotaCritical:       limit[config.ThresholdDBQuotaRatioCritical],
-		DatabaseSize:        limit[config.ThresholdMaxDBSize],
-		AvailableVoters:     int(limit[config.ThresholdMinAvailableNodes]),
-		WALFsyncWarning:     limit[config.ThresholdWALFsyncWarning],
-		WALFsyncCritical:    limit[config.ThresholdWALFsyncCritical],
-		BackendCommit:       limit[config.ThresholdBackendCommit],
-		CertificateWarning:  limit[config.ThresholdCertificateWarning],
-		CertificateCritical: limit[config.ThresholdCertificateCritical],
-		ReadLatency:         limit[config.ThresholdMaxLatency],
-	}
 }

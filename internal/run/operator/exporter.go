@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // Exporter is the etcd-monitor in our pod.
@@ -35,11 +36,10 @@ type clusterReport struct {
 	Summary string  `json:"summary"`
 	Version *string `json:"version"`
 	Reasons []struct {
-		Code    string `json:"code"`
-		Message string `json:"message"`
-		Alert   string `json:"alert"`
+		Alert string `json:"alert"`
 	} `json:"reasons"`
-	Alarms []struct {
+	Findings []check.Finding `json:"findings"`
+	Alarms   []struct {
 		Type   string `json:"type"`
 		Member string `json:"member_name"`
 	} `json:"alarms"`

@@ -7,18 +7,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
-
-// maxLag is by how many raft entries a member may be behind. With more that are not applied,
-// etcd rejects requests.
-const maxLag = 5000
 
 // inspections answer the types of EtcdInspection from what the exporter knows. The result is
 // Unknown if it does not know enough.
 var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, string){
 	v1alpha1.InspectHealthy: func(a *clusterReport) (metav1.ConditionStatus, string) {
-		return healthy(a), a.Summary
+		return healthy(a), a.message()
 	},
 	v1alpha1.InspectAlarm: func(a *clusterReport) (metav1.ConditionStatus, string) {
 		var active []string
@@ -57,10 +55,9 @@ var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, strin
 // consistency passes only if the hashes of all voting members were compared. Members that have
 // applied the same changes can still have different data.
 func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
-	for _, r := range a.Reasons {
-		switch r.Code {
-		case "data_inconsistent", "member_data_differs", "revision_went_back", "split_brain", "cluster_id_mismatch":
-			return metav1.ConditionFalse, r.Message
+	for _, f := range a.Findings {
+		if f.ID.Has(check.Consistency) {
+			return metav1.ConditionFalse, f.Text
 		}
 	}
 
@@ -72,14 +69,14 @@ func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
 		}
 		if m.Lag == nil {
 			silent = append(silent, m.Name)
-		} else if *m.Lag > maxLag {
+		} else if *m.Lag > cluster.CaughtUp {
 			behind = append(behind, m.Name)
 		}
 	}
 
 	switch c := a.Comparison; {
 	case len(behind) > 0:
-		return metav1.ConditionFalse, fmt.Sprintf("More than %d changes behind: %s.", maxLag, strings.Join(behind, ", "))
+		return metav1.ConditionFalse, fmt.Sprintf("More than %d changes behind: %s.", cluster.CaughtUp, strings.Join(behind, ", "))
 	case len(a.Members) == 0:
 		return metav1.ConditionUnknown, "No member responds."
 	case len(silent) > 0:

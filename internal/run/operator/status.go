@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 var phases = map[string]string{
@@ -27,6 +28,26 @@ func healthy(a *clusterReport) metav1.ConditionStatus {
 		return metav1.ConditionUnknown
 	}
 	return metav1.ConditionFalse
+}
+
+// message returns the summary, the IDs of the findings, and the first step.
+func (a *clusterReport) message() string {
+	var ids []string
+	for _, f := range a.Findings {
+		if !slices.Contains(ids, string(f.ID)) {
+			ids = append(ids, string(f.ID))
+		}
+	}
+	if len(ids) == 0 {
+		return a.Summary
+	}
+
+	text := a.Summary + " Findings: " + strings.Join(ids, ", ") + "."
+	faults, _ := check.Split(a.Findings)
+	if steps := check.Plan(faults); len(steps) > 0 {
+		text += " Next: " + steps[0].String()
+	}
+	return text
 }
 
 // status returns the status of an EtcdCluster: the answer of the exporter, or the error why
@@ -62,7 +83,7 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 	if len(a.Reasons) > 0 {
 		reason = cmp.Or(a.Reasons[0].Alert, reason)
 	}
-	set(v1alpha1.ConditionHealthy, healthy(a), reason, a.Summary)
+	set(v1alpha1.ConditionHealthy, healthy(a), reason, a.message())
 	t.addMembers(&s, a)
 	return s
 }
@@ -120,14 +141,14 @@ func decimal(id string) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// condition sets a condition. If only the latencies in its message are new, the old message
+// condition sets a condition. If only the measurements in its message are new, the old message
 // stays: a slow disk would change the object in each round.
 func condition(list *[]metav1.Condition, c metav1.Condition) {
 	if len(c.Message) > maxMessage {
 		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "") + "..."
 	}
 	if old := meta.FindStatusCondition(*list, c.Type); old != nil && old.Status == c.Status && old.Reason == c.Reason &&
-		latency.ReplaceAllString(old.Message, "") == latency.ReplaceAllString(c.Message, "") {
+		measurement.ReplaceAllString(old.Message, "") == measurement.ReplaceAllString(c.Message, "") {
 		c.Message = old.Message
 	}
 	meta.SetStatusCondition(list, c)
@@ -137,4 +158,4 @@ func condition(list *[]metav1.Condition, c metav1.Condition) {
 // of more than 32 KiB.
 const maxMessage = 4 << 10
 
-var latency = regexp.MustCompile(`[0-9]+ (ms|seconds)`)
+var measurement = regexp.MustCompile(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
@@ -18,6 +19,7 @@ type alertJSON struct {
 	Level       string            `json:"level"`
 	Type        string            `json:"type"`
 	Name        string            `json:"name"`
+	Check       check.ID          `json:"check"` // empty for an alert that is not bundled
 	Cluster     string            `json:"cluster"`
 	Member      string            `json:"member"`
 	Message     string            `json:"message"`
@@ -50,7 +52,7 @@ func alertOf(a *alert.Alert, from string) alertJSON {
 		Level: a.Labels["severity"], Type: a.Labels["type"], Name: a.Labels["alertname"], Cluster: a.Cluster, Member: a.Labels["member"],
 		Message: a.Annotations["summary"], Details: a.Annotations["description"], StartsAt: timeOf(a.StartsAt), EndsAt: nullableTime(a.EndsAt), Resolved: !a.Firing,
 		LastSeen: timeOf(a.ReceivedAt), State: "active", SilencedBy: []string{}, InhibitedBy: []string{}, Labels: a.Labels, Annotations: a.Annotations,
-		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from,
+		Fingerprint: a.Fingerprint, RunbookURL: a.Annotations["runbook_url"], Source: from, Check: check.OfKind(a.Labels["kind"]),
 	}
 	if line.Resolved {
 		line.State = "resolved"

@@ -55,7 +55,7 @@ func faulty(t *testing.T) *fake.Cluster {
 	c.Server(0).Tell(fake.Script{Status: alarm})
 	c.Server(1).Tell(fake.Script{Status: alarm})
 	etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
-	c.List(&pb.Member{ID: 0xbeef, PeerURLs: []string{"http://10.0.0.9:2380"}})
+	c.List(&pb.Member{ID: 0xbeef, PeerURLs: []string{"http://127.0.0.1:1"}})
 	return c
 }
 

@@ -1417,13 +1417,53 @@ components:
         version: {type: string}
         uptime_seconds: {type: number}
         timestamp: {type: string, format: date-time}
+    Finding:
+      description: Something that a check has found. docs/checks.md lists the checks.
+      type: object
+      additionalProperties: false
+      required: [id, severity, source, text, figures, remark, steps]
+      properties:
+        id: {type: string, description: 'Stable, in snake_case. Later versions may have more.'}
+        severity:
+          type: string
+          enum: [critical, unknown, warning, info]
+        source: {type: string, description: 'The evidence: client_api, member_metrics, peer_ports, certificates or backups.'}
+        member: {type: string, description: Absent if it concerns the whole cluster or several members.}
+        members:
+          type: array
+          items: {type: string}
+        text: {type: string}
+        figures:
+          type: array
+          description: The measurements or errors that show it.
+          items: {type: string}
+        link: {type: string, description: To what others have written about it.}
+        since: {type: string, format: date-time, description: When it was first seen.}
+        ended: {type: string, format: date-time, description: When it was last seen. Absent while it lasts.}
+        explained_by: {type: string, description: The ID of an earlier finding in the list that can cause this one. Absent for a deepest cause.}
+        remark: {type: boolean, description: It bears on no present fault.}
+        steps:
+          type: array
+          description: What to do first.
+          items: {$ref: '#/components/schemas/Advice'}
+        runbook: {type: string, description: A URL.}
+    Advice:
+      description: Something to do, with shell commands.
+      type: object
+      additionalProperties: false
+      required: [text, commands]
+      properties:
+        text: {type: string}
+        commands:
+          type: array
+          items: {type: string}
     Reason:
-      description: A reason why a cluster is not healthy.
+      description: A finding that keeps a cluster from being healthy.
       type: object
       additionalProperties: false
       required: [code, severity, member, message, alert, since]
       properties:
-        code: {type: string, description: 'Stable, in snake_case.'}
+        code: {type: string, description: The ID of the finding.}
         severity:
           type: string
           enum: [critical, unknown, warning]
@@ -1435,8 +1475,9 @@ components:
       description: Something to know about the version that some members run.
       type: object
       additionalProperties: false
-      required: [severity, members, text, link]
+      required: [id, severity, members, text, link]
       properties:
+        id: {type: string, description: The ID of the finding.}
         severity:
           type: string
           enum: [critical, warning, info]
@@ -1459,8 +1500,9 @@ components:
       description: A probable cause of a slow cluster. It does not change the state.
       type: object
       additionalProperties: false
-      required: [kind, member, text, symptom, time, figures, next]
+      required: [id, kind, member, text, symptom, time, figures, next]
       properties:
+        id: {type: string, description: The ID of the finding.}
         kind:
           type: string
           enum: [disk, cpu, network, large_reads, writes, maintenance, unknown]
@@ -1517,7 +1559,7 @@ components:
       type: object
       additionalProperties: false
       required: [cluster, state, healthy, degraded, summary, leader_id, leader_name, has_leader, has_quorum, member_count, voter_count, learner_count, healthy_members, quorum_size, failure_tolerance, leader_changes,
-        last_leader_change, network_partition, split_brain, revision_went_back, alarms, raft_term, version, versions, version_findings, upgrades, reasons, probable_causes, blind_spots, errors, unavailable, last_check]
+        last_leader_change, network_partition, split_brain, revision_went_back, alarms, raft_term, version, versions, version_findings, upgrades, findings, reasons, probable_causes, blind_spots, errors, unavailable, last_check]
       properties:
         cluster: {type: string}
         state:
@@ -1525,7 +1567,7 @@ components:
           enum: [healthy, degraded, unhealthy, unknown]
         healthy: {type: boolean}
         degraded: {type: boolean, description: 'The cluster works, but needs attention.'}
-        summary: {type: string, description: 'The most severe reason, or a text that says that the cluster is healthy.'}
+        summary: {type: string, description: 'The most severe reason, after its deepest cause if it has one, or a text that says that the cluster is healthy.'}
         leader_id: {type: string, pattern: '^[0-9a-f]{1,16}$', nullable: true}
         leader_name: {type: string, nullable: true}
         has_leader: {type: boolean, nullable: true}
@@ -1566,6 +1608,10 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Upgrade'}
           description: The steps to the newest minor version of etcd, in this order. None can be skipped.
+        findings:
+          type: array
+          description: All that was found. The worst fault comes first, its deepest cause before its symptoms, and remarks come last.
+          items: {$ref: '#/components/schemas/Finding'}
         reasons:
           type: array
           items: {$ref: '#/components/schemas/Reason'}
@@ -2084,7 +2130,7 @@ components:
       description: An alert, or the start or end of one.
       type: object
       additionalProperties: false
-      required: [level, type, name, cluster, member, message, details, starts_at, ends_at, resolved, last_seen, state, silenced_by, inhibited_by, labels, annotations, fingerprint, runbook_url, source, not_confirmed_since]
+      required: [level, type, name, check, cluster, member, message, details, starts_at, ends_at, resolved, last_seen, state, silenced_by, inhibited_by, labels, annotations, fingerprint, runbook_url, source, not_confirmed_since]
       properties:
         level: {type: string, description: 'critical, warning or info.'}
         type: {type: string}
@@ -2116,6 +2162,7 @@ components:
           additionalProperties: {type: string}
         fingerprint: {type: string}
         runbook_url: {type: string}
+        check: {type: string, description: The ID of the check to which a bundled alert belongs; empty for other alerts.}
         source:
           type: string
           enum: [alertmanager, webhook]
@@ -2361,6 +2408,10 @@ components:
             properties:
               member: {type: string}
               why: {type: string}
+        findings:
+          type: array
+          description: The findings about the cluster for which the plan is refused.
+          items: {$ref: '#/components/schemas/Finding'}
         refusals:
           type: array
           items: {type: string}

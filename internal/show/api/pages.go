@@ -21,7 +21,7 @@ func (a *api) pages() (table []route) {
 
 	o := page.Options{
 		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager,
-		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Ctl: a.Ctl,
+		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Findings: a.findings,
 		MayChange: func(r *http.Request, cluster string) bool { return a.mayChangeCluster(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).readsAll },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
@@ -17,12 +18,12 @@ func TestClusterPage(t *testing.T) {
 	v := named("prod<script>/x")
 	v.Verdict.Start = time.Now()
 	v.Verdict.Members = []cluster.Member{{ID: 2, Label: "m2", Started: true}, {ID: 1, Label: "m1", Started: true}}
-	v.Health = cluster.Health{
+	v.Health = check.Health{
 		State: cluster.Degraded, Members: map[string]cluster.HealthState{"m1": cluster.Unhealthy, "m2": cluster.Healthy},
-		Reasons: []cluster.HealthReason{
-			{Code: "a", Text: "First reason.", Alert: "EtcdMemberDown"},
-			{Code: "b", Text: "Second reason of m1.", Member: "m1"},
-			{Code: "b", Text: "Second reason of m2.", Member: "m2"},
+		Findings: []check.Finding{
+			{ID: check.MemberDown, Severity: cluster.Warning, Text: "First reason."},
+			{ID: check.MemberUnconfirmed, Severity: cluster.Warning, Text: "Second reason of member m1.", Member: "m1"},
+			{ID: check.MemberUnconfirmed, Severity: cluster.Warning, Text: "Second reason of member m2.", Member: "m2"},
 		},
 	}
 	h := serve(t, &stub{views: []fleet.View{v}}, func(o *Options) { o.Prefix = "/etcd" })
@@ -38,7 +39,7 @@ func TestClusterPage(t *testing.T) {
 	}
 	for _, want := range []string{
 		`data-state="degraded"`, "prod&lt;script&gt;/x", "First reason.", `href="../runbooks/EtcdMemberDown"`,
-		"Second reason of m1. The same applies to m2.", `<tr id="m-m1" class="unhealthy">`, `<tr id="m-m2" class="healthy">`,
+		"Second reason of member m1. The same applies to m2.", `<tr id="m-m1" class="unhealthy">`, `<tr id="m-m2" class="healthy">`,
 		`data-stream="../clusters/prod%3Cscript%3E%2Fx/live?last=1h"`,
 	} {
 		if !strings.Contains(page, want) {
@@ -48,7 +49,7 @@ func TestClusterPage(t *testing.T) {
 	if regexp.MustCompile(`style=|<style|onclick|<script>`).MatchString(page) {
 		t.Errorf("the content security policy forbids parts of the page:\n%s", page)
 	}
-	if _, page, _ = get(h, "/etcd/clusters/prod%3Cscript%3E%2Fx/members/m1"); !strings.Contains(page, "Second reason of m1.") {
+	if _, page, _ = get(h, "/etcd/clusters/prod%3Cscript%3E%2Fx/members/m1"); !strings.Contains(page, "Second reason of member m1.") {
 		t.Errorf("the page of the member lacks its reason:\n%s", page)
 	}
 }

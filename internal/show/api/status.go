@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
@@ -17,39 +19,40 @@ import (
 
 // clusterStatus is the response about one cluster.
 type clusterStatus struct {
-	Cluster          string               `json:"cluster"`
-	State            cluster.HealthState  `json:"state"`
-	Healthy          bool                 `json:"healthy"`
-	Degraded         bool                 `json:"degraded"`
-	Summary          string               `json:"summary"`
-	LeaderID         *string              `json:"leader_id"`
-	LeaderName       *string              `json:"leader_name"`
-	HasLeader        *bool                `json:"has_leader"`
-	HasQuorum        *bool                `json:"has_quorum"`
-	MemberCount      *int                 `json:"member_count"`
-	VoterCount       *int                 `json:"voter_count"`
-	LearnerCount     *int                 `json:"learner_count"`
-	HealthyMembers   int                  `json:"healthy_members"`
-	QuorumSize       *int                 `json:"quorum_size"`
-	FailureTolerance *int                 `json:"failure_tolerance"`
-	LeaderChanges    int                  `json:"leader_changes"`
-	LastLeaderChange *time.Time           `json:"last_leader_change"`
-	NetworkPartition bool                 `json:"network_partition"`
-	SplitBrain       *bool                `json:"split_brain"`
-	RevisionWentBack *bool                `json:"revision_went_back"`
-	Comparison       *comparison          `json:"data_comparison,omitempty"`
-	Alarms           []alarmStatus        `json:"alarms"`
-	RaftTerm         *uint64              `json:"raft_term"`
-	Version          *string              `json:"version"`
-	Versions         []string             `json:"versions"`
-	VersionFindings  []diagnose.Finding   `json:"version_findings"`
-	Upgrades         []diagnose.Upgrade   `json:"upgrades"`
-	Reasons          []reason             `json:"reasons"`
-	Causes           []diagnose.Cause     `json:"probable_causes"`
-	BlindSpots       []diagnose.BlindSpot `json:"blind_spots"`
-	Errors           []endpointError      `json:"errors"`
-	Unavailable      unknownFields        `json:"unavailable"`
-	LastCheck        time.Time            `json:"last_check"`
+	Cluster          string                    `json:"cluster"`
+	State            cluster.HealthState       `json:"state"`
+	Healthy          bool                      `json:"healthy"`
+	Degraded         bool                      `json:"degraded"`
+	Summary          string                    `json:"summary"`
+	LeaderID         *string                   `json:"leader_id"`
+	LeaderName       *string                   `json:"leader_name"`
+	HasLeader        *bool                     `json:"has_leader"`
+	HasQuorum        *bool                     `json:"has_quorum"`
+	MemberCount      *int                      `json:"member_count"`
+	VoterCount       *int                      `json:"voter_count"`
+	LearnerCount     *int                      `json:"learner_count"`
+	HealthyMembers   int                       `json:"healthy_members"`
+	QuorumSize       *int                      `json:"quorum_size"`
+	FailureTolerance *int                      `json:"failure_tolerance"`
+	LeaderChanges    int                       `json:"leader_changes"`
+	LastLeaderChange *time.Time                `json:"last_leader_change"`
+	NetworkPartition bool                      `json:"network_partition"`
+	SplitBrain       *bool                     `json:"split_brain"`
+	RevisionWentBack *bool                     `json:"revision_went_back"`
+	Comparison       *comparison               `json:"data_comparison,omitempty"`
+	Alarms           []alarmStatus             `json:"alarms"`
+	RaftTerm         *uint64                   `json:"raft_term"`
+	Version          *string                   `json:"version"`
+	Versions         []string                  `json:"versions"`
+	VersionFindings  []diagnose.VersionFinding `json:"version_findings"`
+	Upgrades         []diagnose.Upgrade        `json:"upgrades"`
+	Findings         []check.Finding           `json:"findings"`
+	Reasons          []reason                  `json:"reasons"`
+	Causes           []diagnose.Cause          `json:"probable_causes"`
+	BlindSpots       []diagnose.BlindSpot      `json:"blind_spots"`
+	Errors           []endpointError           `json:"errors"`
+	Unavailable      unknownFields             `json:"unavailable"`
+	LastCheck        time.Time                 `json:"last_check"`
 }
 
 // comparison is the last comparison of the members' data.
@@ -67,7 +70,7 @@ func comparisonOf(r *fleet.HashReport) *comparison {
 }
 
 type reason struct {
-	Code     string           `json:"code"`
+	Code     check.ID         `json:"code"`
 	Severity cluster.Severity `json:"severity"`
 	Member   string           `json:"member"`
 	Message  string           `json:"message"`
@@ -123,8 +126,9 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 		Cluster: v.Cluster, State: h.State, Healthy: h.State == cluster.Healthy, Degraded: h.State == cluster.Degraded, Summary: h.Summary(),
 		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: unknownFields{}, LastCheck: timeOf(v.Start),
 	}
-	s.VersionFindings, s.Upgrades = diagnose.Versions(view)
-	s.Causes = diagnose.CausesOf(view, a.Ctl)
+	s.Findings = a.findings(view)
+	s.Causes, s.VersionFindings = diagnose.CausesOf(view, s.Findings), diagnose.VersionsOf(s.Findings)
+	s.Upgrades = diagnose.UpgradesOf(view.Evidence(time.Now()))
 	s.BlindSpots, s.Comparison = diagnose.BlindSpotsOf(view), comparisonOf(view.Hash)
 
 	g := &s.Unavailable
@@ -148,8 +152,10 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	s.NetworkPartition = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return cluster.IsTrue(m.Partition) })
 	s.Version = nullable(g, "version", first(s.Versions), "no member reported it")
 
-	for _, r := range h.Reasons {
-		s.Reasons = append(s.Reasons, reason{Code: r.Code, Severity: r.Severity, Member: r.Member, Message: r.Text, Alert: r.Alert, Since: nullableTime(r.Since)})
+	for _, r := range h.Reasons() {
+		s.Reasons = append(s.Reasons, reason{
+			Code: r.ID, Severity: r.Severity, Member: r.Member, Message: r.Text, Alert: r.ID.Check().Alert, Since: nullableTime(r.Since),
+		})
 	}
 
 	s.LeaderChanges = countSince(changes, v.Start.Add(-time.Hour))
@@ -157,6 +163,25 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 		s.LastLeaderChange = nullableTime(changes[n-1].At)
 	}
 	return s
+}
+
+// findings returns the findings about a cluster, with their steps. Those name no file with a secret,
+// which is no business of a caller who may only read.
+func (a *api) findings(view *fleet.View) []check.Finding {
+	name := view.Verdict.Cluster
+	var connection config.Cluster
+	for _, c := range a.Fleet.Configs() {
+		if c.Name == name {
+			connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
+			connection.Auth.Username, connection.Operations.Enabled = c.Auth.Username, c.Operations.Enabled
+		}
+	}
+
+	findings := view.Findings(connection, a.Ctl(name), time.Now())
+	for i := range findings {
+		findings[i].Since, findings[i].Ended = timeOf(findings[i].Since), timeOf(findings[i].Ended)
+	}
+	return findings
 }
 
 func errorsOf(v *cluster.Verdict) []endpointError {

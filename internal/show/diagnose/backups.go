@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
@@ -69,63 +68,30 @@ func backupNotes(notes []backup.Note) []BackupNote {
 	return all
 }
 
-// backupSteps returns how to take the first backup, and how to end the hazards among the backups.
-func backupSteps(in Input) []Step {
-	v := &in.View
-	if v.Backups == nil {
-		return nil
-	}
-
-	var steps []Step
-	if v.Backups.OK && v.Backups.Count == 0 {
-		steps = append(steps, Step{"There is no backup. This says how to take one, and why an existing one may not be found:", []string{"etcd-monitor render runbook EtcdSnapshotNeverTaken"}})
-	}
-	for _, h := range v.Backups.Hazards {
-		step := Step{Text: "Move the records that endanger the backups:"}
-		for _, file := range h.Backups {
-			check := "snapshot check " + config.ShellQuote(file)
-			command := "etcd-monitor ctl " + check
-			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
-				command = in.ctl(check)
-			}
-			step.Commands = append(step.Commands, command)
-		}
-		steps = append(steps, step)
-	}
-	return steps
-}
-
 // shownNotes is how many files of each kind a report for people lists.
 const shownNotes = 10
 
-func backupSection(r Report) section {
-	s, l := section{title: "Backups"}, r.Backups
+func backupSection(r Report) display.Section {
+	s, l := display.Section{Title: "Backups"}, r.Backups
 	switch {
 	case l.State == BackupsNotChecked:
-		s.items = []item{{text: "Their location did not answer in time, so nothing is known about them. Try a longer --duration."}}
-	case l.Error != nil:
-		s.items = []item{{word: string(cluster.Warning), text: "They cannot be read: " + *l.Error}}
+		s.Items = []display.Item{{Text: "Their location did not answer in time, so nothing is known about them. Try a longer --duration."}}
 	case l.Newest != nil:
-		s.items = []item{{text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
-	case l.Found != nil:
-		s.items = []item{{word: string(cluster.Warning), text: "None was found."}}
+		s.Items = []display.Item{{Text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
 	}
 
-	for _, text := range l.Warnings {
-		s.items = append(s.items, item{word: string(cluster.Warning), text: text})
-	}
-	s.items = append(s.items, noteItems("not read", l.Unread)...)
-	s.items = append(s.items, noteItems("left out", l.LeftOut)...)
+	s.Items = append(s.Items, noteItems("not read", l.Unread)...)
+	s.Items = append(s.Items, noteItems("left out", l.LeftOut)...)
 	return s
 }
 
-func noteItems(word string, notes []BackupNote) []item {
-	var items []item
+func noteItems(word string, notes []BackupNote) []display.Item {
+	var items []display.Item
 	for _, n := range notes[:min(len(notes), shownNotes)] {
-		items = append(items, item{word: word, text: n.File + ": " + n.Text})
+		items = append(items, display.Item{Word: word, Text: n.File + ": " + n.Text})
 	}
 	if more := len(notes) - shownNotes; more > 0 {
-		items = append(items, item{word: word, text: fmt.Sprintf("%d more, which --format=json lists", more)})
+		items = append(items, display.Item{Word: word, Text: fmt.Sprintf("%d more, which --format=json lists", more)})
 	}
 	return items
 }

@@ -1,8 +1,7 @@
 package diagnose
 
 import (
-	"slices"
-
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
@@ -26,20 +25,20 @@ func BlindSpotsOf(v *fleet.View) []BlindSpot {
 	return all
 }
 
-// Remark describes the blind spots of one kind to the operator of etcd-monitor.
-type Remark struct {
+// Unchecked describes the blind spots of one kind to the operator of etcd-monitor.
+type Unchecked struct {
 	Text    string
 	Details []string // one for each member or place
 	Advice  string
 }
 
-// Remarks combines neighbouring blind spots that have the same text.
-func Remarks(spots []BlindSpot) []Remark {
-	var all []Remark
+// UncheckedOf combines neighbouring blind spots that have the same text.
+func UncheckedOf(spots []BlindSpot) []Unchecked {
+	var all []Unchecked
 	for _, s := range spots {
 		b := cluster.BlindSpot{Subject: s.Subject, Member: s.Member, Where: s.Where, Reason: s.Reason, Err: s.Error}
 		if len(all) == 0 || all[len(all)-1].Text != b.Text() {
-			all = append(all, Remark{Text: b.Text(), Advice: b.Advice()})
+			all = append(all, Unchecked{Text: b.Text(), Advice: b.Advice()})
 		}
 		if b.Member != "" || b.Where != "" {
 			last := &all[len(all)-1]
@@ -49,20 +48,10 @@ func Remarks(spots []BlindSpot) []Remark {
 	return all
 }
 
-func blindSection(r Report) section {
-	s := section{title: "Not checked"}
-	for _, remark := range Remarks(r.BlindSpots) {
-		s.items = append(s.items, item{text: remark.Text + " " + remark.Advice, details: remark.Details})
+func blindSection(r Report) display.Section {
+	s := display.Section{Title: "Not checked"}
+	for _, u := range UncheckedOf(r.BlindSpots) {
+		s.Items = append(s.Items, display.Item{Text: u.Text + " " + u.Advice, Details: u.Details})
 	}
 	return s
-}
-
-// uncompared keeps a cluster from being called healthy if the user asked for a comparison of the
-// data, and that failed. A script would otherwise take the exit code 0 for equal data.
-func (r *Report) uncompared() {
-	if r.Data == nil || r.Data.Failure == "" || r.Health.Compare(cluster.HealthUnknown) <= 0 {
-		return
-	}
-	r.Health, r.Summary = cluster.HealthUnknown, "It is not known whether all members have the same data: the comparison is incomplete."
-	r.Reasons = slices.Insert(r.Reasons, 0, Reason{Code: "data_not_compared", Severity: cluster.SeverityUnknown, Text: r.Summary})
 }

@@ -1,11 +1,14 @@
 package diagnose
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
@@ -74,3 +77,69 @@ func rounded(v cluster.Opt[float64]) *float64 {
 
 // round keeps two decimal places.
 func round(v float64) float64 { return math.Round(100*v) / 100 }
+
+func clientSection(r Report) display.Section {
+	s := display.Section{Title: "Clients, apart from etcd-monitor"}
+	for _, c := range r.Clients {
+		if s.Table == nil {
+			s.Table = [][]string{{"member", "requests/s by client version", "requests/s by method", "watchers", "behind"}}
+		}
+		s.Table = append(s.Table, []string{c.Member, Frequencies(c.Versions), Frequencies(c.Methods), whole(c.Watchers), whole(c.SlowWatchers)})
+	}
+	if slices.ContainsFunc(r.Clients, Clients.mayBeOurs) {
+		s.Items = append(s.Items, display.Item{Text: "In so short a time, up to 10 requests a second of the version unknown, or of KV/Range, can be our own probes."})
+	}
+	if text := DescribeAPIServers(r.APIServers); text != "" {
+		s.Items = append(s.Items, display.Item{Text: text})
+	}
+	return s
+}
+
+// maxListedRequests is how many kinds of requests are listed.
+const maxListedRequests = 4
+
+// Frequencies lists the most frequent requests, with how many there are per second.
+func Frequencies(all []Request) string {
+	switch {
+	case all == nil:
+		return unknown
+	case len(all) == 0:
+		return "none"
+	}
+	var parts []string
+	for _, r := range all[:min(len(all), maxListedRequests)] {
+		part := r.Name + ": " + Frequency(r.PerSecond)
+		if r.Failed > 0 {
+			part += " (" + Frequency(r.Failed) + " failed)"
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Frequency formats a number of requests per second.
+func Frequency(perSecond float64) string {
+	switch {
+	case perSecond < 0.1:
+		return "< 0.1"
+	case perSecond < 10:
+		return fmt.Sprintf("%.1f", perSecond)
+	}
+	return fmt.Sprintf("%.0f", perSecond)
+}
+
+func whole(n *float64) string {
+	return formatOrUnknown(n, func(n float64) string { return fmt.Sprintf("%.0f", n) })
+}
+
+// DescribeAPIServers says which clients the API servers are; "" for none.
+func DescribeAPIServers(servers []check.APIServers) string {
+	var parts []string
+	for _, s := range servers {
+		parts = append(parts, fmt.Sprintf("%s is Kubernetes %s", s.Client, s.Kubernetes))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "API servers have these versions: " + strings.Join(parts, ", ") + "."
+}

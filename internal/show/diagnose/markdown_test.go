@@ -9,6 +9,9 @@ import (
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/extension"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 var tag = regexp.MustCompile(`<[^>]*>`)
@@ -19,7 +22,7 @@ func rendered(t *testing.T, name string) (tags []string, text string) {
 	t.Helper()
 	r := Report{
 		Cluster: name, Summary: name, NextFailure: "before " + name + " after", Members: []Member{{Name: name}},
-		Next: []Step{{Text: name, Commands: []string{"echo " + name}}}, Environment: []string{"true"},
+		Findings: []check.Finding{{Text: "it " + name, Figures: []string{name}, Steps: []display.Step{display.Do(name, "echo "+name)}}},
 	}
 	var source, page strings.Builder
 	if err := Write(&source, "markdown", false, r); err != nil {

@@ -1,16 +1,17 @@
-// Package diagnose turns the state of a cluster into a report with advice on what to do next.
+// Package diagnose turns the state of a cluster and the findings about it into a report.
 // It makes no requests: the same View always gives the same Report.
 package diagnose
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
@@ -24,6 +25,8 @@ type Input struct {
 	// incomplete; "" if it is complete.
 	Compared    bool
 	HashFailure string
+
+	Logs check.Logs // what the logs that the user has named show
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -34,63 +37,28 @@ type Report struct {
 	Health      cluster.HealthState `json:"health"`
 	Summary     string              `json:"summary"`
 	NextFailure string              `json:"next_failure"`    // what one more failure would mean
+	Findings    []check.Finding     `json:"findings"`        // the deepest cause of the worst fault first
 	Reasons     []Reason            `json:"reasons"`         // worst first
 	Causes      []Cause             `json:"probable_causes"` // the most probable first
 	BlindSpots  []BlindSpot         `json:"blind_spots"`
 	Members     []Member            `json:"members"`
 	Clients     []Clients           `json:"clients"`     // of the members whose own metrics are read
-	APIServers  []APIServers        `json:"api_servers"` // among them
+	APIServers  []check.APIServers  `json:"api_servers"` // among them
 	Unreachable []Unreachable       `json:"unreachable"`
 	// Certificates are those of the endpoints and our own, ordered by expiry.
 	Certificates []Certificate `json:"certificates"`
 	// CertificateMismatches say why others may reject the certificates of members.
-	CertificateMismatches []string  `json:"certificate_mismatches,omitempty"`
-	Backups               Location  `json:"backups"`
-	Versions              []Finding `json:"versions"`       // worst first
-	Upgrades              []Upgrade `json:"upgrades"`       // to the newest version, in this order
-	VersionsAsOf          string    `json:"versions_as_of"` // date of the sources for both
-	Data                  *Data     `json:"data"`           // null if the data was not compared
-	Access                []Step    `json:"access"`         // missing permissions, with the commands to grant them
-	Environment           []string  `json:"environment"`    // variables to set before running the commands
-	Next                  []Step    `json:"next"`
-	Advice                []Step    `json:"advice"` // on what does not change the health
-}
-
-// Reason is one thing that keeps the cluster from being healthy.
-type Reason struct {
-	Code     string           `json:"code"`
-	Severity cluster.Severity `json:"severity"`
-	Member   string           `json:"member,omitempty"`
-	Text     string           `json:"text"`
-	Runbook  string           `json:"runbook,omitempty"` // name for etcd-monitor render runbook
-}
-
-// Member is one member of the cluster.
-type Member struct {
-	Name    string              `json:"name"`
-	ID      string              `json:"id"`
-	Role    string              `json:"role"` // leader, follower or learner; voter if it does not answer
-	Health  cluster.HealthState `json:"health"`
-	Version string              `json:"version,omitempty"`
-
-	DatabaseSize  *float64 `json:"database_size_bytes"`
-	DatabaseInUse *float64 `json:"database_in_use_bytes"`
-	Quota         *float64 `json:"quota_bytes"` // -1 for no limit
-
-	Lag         *uint64  `json:"raft_lag_entries"`
-	WALFsync    *Slow    `json:"wal_fsync_p99"`
-	Commit      *Slow    `json:"backend_commit_p99"`
-	ReadMedian  *float64 `json:"read_median_seconds"` // of linearizable reads
-	ReadSlowest *float64 `json:"read_slowest_seconds"`
-	Alarms      []string `json:"alarms,omitempty"`
-}
-
-// Slow is a 99th percentile.
-type Slow struct {
-	Seconds float64 `json:"seconds"`
-	// SinceStart: there was too little activity to measure, so the value covers the whole time
-	// since the member started.
-	SinceStart bool `json:"since_start"`
+	CertificateMismatches []string         `json:"certificate_mismatches,omitempty"`
+	Backups               Location         `json:"backups"`
+	Versions              []VersionFinding `json:"versions"`       // worst first
+	Upgrades              []Upgrade        `json:"upgrades"`       // to the newest version, in this order
+	VersionsAsOf          string           `json:"versions_as_of"` // date of the sources for both
+	Data                  *Data            `json:"data"`           // null if the data was not compared
+	Access                []display.Step   `json:"access"`         // missing permissions, with the commands to grant them
+	Environment           []string         `json:"environment"`    // variables to set before running the commands
+	Next                  []display.Step   `json:"next"`
+	Advice                []display.Step   `json:"advice"`              // on what does not change the health
+	LogNotes              []string         `json:"log_notes,omitempty"` // what was read of the logs
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -118,118 +86,87 @@ type Data struct {
 
 // New creates the report.
 func New(in Input) Report {
-	v := &in.View
+	v, e := &in.View, in.View.Evidence(in.Now)
 	r := Report{
-		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second), Health: v.Health.State, Summary: v.Health.Summary(),
-		NextFailure: v.Verdict.NextFailure(), VersionsAsOf: cluster.ReleasesAsOf,
-		Reasons: []Reason{}, Members: []Member{}, Clients: ClientsOf(v), APIServers: APIServersOf(v), Unreachable: []Unreachable{}, Certificates: []Certificate{},
+		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second), NextFailure: v.Verdict.NextFailure(),
+		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(),
+		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: LocationOf(v),
+		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataOf(in), Environment: environment(in.Config),
 	}
-	r.Versions, r.Upgrades = Versions(v)
 
-	for _, why := range v.Health.Reasons {
-		r.Reasons = append(r.Reasons, Reason{
-			Code: why.Code, Severity: why.Severity, Member: why.Member, Text: why.Text, Runbook: why.Alert,
-		})
+	more, notes := in.Logs.Beside(e)
+	if r.Data != nil && r.Data.Failure != "" {
+		more = append(more, check.NotCompared(r.Data.Failure))
 	}
+	health := v.Health.With(more...)
+	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
+
+	r.Findings = check.Advise(health.Findings, check.Situation{Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs})
+	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
+	r.addLists()
+
 	for i := range v.Verdict.Members {
-		r.Members = append(r.Members, memberOf(v, &v.Verdict.Members[i]))
+		m := &v.Verdict.Members[i]
+		r.Members = append(r.Members, memberOf(e, m, health.Members[m.Label]))
 	}
+	return r
+}
 
-	for _, f := range v.Verdict.Failed {
+func unreachableOf(v *cluster.Verdict) []Unreachable {
+	all := []Unreachable{}
+	for _, f := range v.Failed {
 		u := Unreachable{
 			Member: f.Member, Endpoint: cluster.SafeEndpoint(f.Endpoint), Reason: f.Failure.Reason,
 			Help: f.Failure.Reason.Help(), Text: cluster.SafeEndpoint(f.Failure.Text),
 		}
-		if !slices.Contains(r.Unreachable, u) { // the same URL may be both configured and advertised
-			r.Unreachable = append(r.Unreachable, u)
+		if !slices.Contains(all, u) { // The same URL may be both configured and advertised.
+			all = append(all, u)
 		}
 	}
+	return all
+}
 
-	r.CertificateMismatches = mismatchesIn(v).texts
+func certificatesOf(v *fleet.View) []Certificate {
+	all := []Certificate{}
 	for _, c := range v.Certificates {
-		r.Certificates = append(r.Certificates, Certificate{
-			Where: cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint)), Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC(),
-		})
+		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
+		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
 	}
-	slices.SortStableFunc(r.Certificates, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 
-	if in.Compared {
-		r.Data = &Data{Failure: cluster.SafeEndpoint(strings.ReplaceAll(in.HashFailure, "\n", "; "))}
-		if v.Hash != nil && v.Hash.Mismatch.OK {
-			r.Data.Same = new(cluster.IsFalse(v.Hash.Mismatch))
-		}
-	}
-	r.uncompared()
-
-	r.Causes = CausesOf(v, func(string) string { return cmp.Or(in.Ctl, in.Config.Ctl()) })
-	r.Backups, r.BlindSpots = LocationOf(v), BlindSpotsOf(v)
-	r.Access, r.Environment, r.Next = access(in), environment(in.Config), append(next(in), backupSteps(in)...)
-	r.Advice = advice(in, r)
-	return r
+	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	return all
 }
 
-func memberOf(v *fleet.View, m *cluster.Member) Member {
-	out := Member{Name: m.Label, ID: m.ID.String(), Role: "voter", Health: v.Health.Members[m.Label]}
-	for _, kind := range m.Raised() {
-		out.Alarms = append(out.Alarms, cluster.SafeLabel(kind))
+// dataOf returns nil if no comparison was requested.
+func dataOf(in Input) *Data {
+	if !in.Compared {
+		return nil
 	}
 
-	if st := m.Status; st != nil {
-		out.Version, out.Role = cluster.SafeLabel(st.Version), "follower"
-		out.DatabaseSize, out.DatabaseInUse = number(st.DBSize), number(st.DBInUse)
+	d := &Data{Failure: cluster.SafeEndpoint(strings.ReplaceAll(in.HashFailure, "\n", "; "))}
+	if hash := in.View.Hash; hash != nil && hash.Mismatch.OK {
+		d.Same = new(cluster.IsFalse(hash.Mismatch))
 	}
-	switch {
-	case m.Learner:
-		out.Role = "learner"
-	case m.ID == v.Verdict.Leader.Leader:
-		out.Role = "leader"
-	}
-
-	if q, ok := v.Quotas[m.ID]; ok {
-		if math.IsInf(q.Bytes, 1) {
-			q.Bytes = -1
-		}
-		out.Quota = &q.Bytes
-	}
-
-	out.Lag = m.Lag.Ptr()
-	disk := v.Disks[m.ID]
-	out.WALFsync = slow(v, m.Label, disk.WALFsync, cluster.DigestWALFsync)
-	out.Commit = slow(v, m.Label, disk.BackendCommit, cluster.DigestBackendCommit)
-	for _, l := range v.Latency {
-		if l.Member == m.Label && l.Op == "read_linearizable" && l.Count > 0 {
-			if median, ok := l.Quantiles[0.5]; ok {
-				out.ReadMedian = &median
-			}
-			out.ReadSlowest = &l.Max
-		}
-	}
-	return out
+	return d
 }
 
-func number(v cluster.Opt[int64]) *float64 {
-	return cluster.Map(v, func(n int64) float64 { return float64(n) }).Ptr()
-}
-
-// slow returns the measured disk latency or, if there was too little activity, the latency
-// since the member started.
-func slow(v *fleet.View, member string, measured cluster.Opt[float64], histogram string) *Slow {
-	if seconds, known := measured.Get(); known {
-		return &Slow{Seconds: seconds}
+// environment returns the variables with which etcdctl connects to the cluster as we do.
+// Commands that need another value set the variable, not the flag: etcdctl refuses both.
+func environment(c config.Cluster) []string {
+	endpoints := make([]string, len(c.Endpoints))
+	for i, e := range c.Endpoints {
+		endpoints[i] = cluster.SafeEndpoint(e)
 	}
-	for _, d := range v.Digests {
-		for _, h := range d.Histograms {
-			if d.Member != member || h.Name != histogram {
-				continue
-			}
-			start := cluster.DigestHistogram{Buckets: slices.Clone(h.Buckets)}
-			for i := range start.Buckets {
-				start.Buckets[i].Count = 0
-			}
-			if p99, known := cluster.QuantileBetween(0.99, start, h).Get(); known {
-				return &Slow{Seconds: p99, SinceStart: true}
-			}
+	set := []string{"export ETCDCTL_ENDPOINTS=" + config.ShellQuote(strings.Join(endpoints, ","))}
+	for _, v := range []struct{ name, value string }{
+		{"CACERT", c.TLS.CAFile}, {"CERT", c.TLS.CertFile}, {"KEY", c.TLS.KeyFile}, {"USER", c.Auth.Username},
+	} {
+		if v.value != "" {
+			set = append(set, "export ETCDCTL_"+v.name+"="+config.ShellQuote(v.value))
 		}
 	}
-	return nil
+	if c.TLS.InsecureSkipVerify {
+		set = append(set, "export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true")
+	}
+	return set
 }

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/markdown"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // Formats are those that Write knows.
@@ -19,93 +18,20 @@ var Formats = []string{"text", "markdown", "json"}
 
 // Write prints a report in one of the Formats.
 func Write(w io.Writer, format string, r Report) error {
-	var b strings.Builder
-	switch format {
-	case "json":
+	if format == "json" {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
 		encoder.SetEscapeHTML(false)
 		return encoder.Encode(r)
-	case "markdown":
-		writeMarkdown(&b, r)
-	default:
-		writeText(&b, r)
 	}
 
-	_, err := io.WriteString(w, b.String())
+	report := display.Report{Title: r.Summary, Sections: sections(r)}
+	text := report.Text(false)
+	if format == "markdown" {
+		text = report.Markdown()
+	}
+	_, err := io.WriteString(w, text)
 	return err
-}
-
-// section is a part of the report after the verdict: a table, or a list.
-type section struct {
-	title string
-	table [][]string // begins with the header
-	items []string
-}
-
-func writeText(b *strings.Builder, r Report) {
-	if r.Unread != "" && len(r.Findings) > 0 {
-		fmt.Fprintf(b, "%s\n\n", r.Unread)
-	}
-	if len(r.Findings) == 0 || r.Summary != r.Findings[0].Text {
-		fmt.Fprintln(b, r.Summary)
-	}
-	for i, f := range r.Findings {
-		if i > 0 {
-			b.WriteString("\nAlso: ")
-		}
-		fmt.Fprintln(b, f.Text)
-		for _, detail := range f.details() {
-			fmt.Fprintf(b, "  %s\n", detail)
-		}
-		for _, command := range f.Next.Commands {
-			fmt.Fprintf(b, "      %s\n", command)
-		}
-		if f.Runbook != "" {
-			fmt.Fprintf(b, "  Runbook: %s\n", f.Runbook)
-		}
-	}
-
-	for _, s := range sections(r) {
-		fmt.Fprintf(b, "\n%s\n", s.title)
-		table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-		for _, row := range s.table {
-			fmt.Fprintf(table, "  %s\n", strings.Join(row, "\t"))
-		}
-		_ = table.Flush() // A strings.Builder does not fail.
-		for _, item := range s.items {
-			fmt.Fprintf(b, "  %s\n", item)
-		}
-	}
-}
-
-func writeMarkdown(b *strings.Builder, r Report) {
-	b.WriteString("# What etcd's log shows\n\n")
-	if r.Unread != "" && len(r.Findings) > 0 {
-		fmt.Fprintf(b, "%s\n\n", markdown.Escape(r.Unread))
-	}
-	if len(r.Findings) == 0 || r.Summary != r.Findings[0].Text {
-		fmt.Fprintln(b, markdown.Escape(r.Summary))
-	}
-	for _, f := range r.Findings {
-		fmt.Fprintf(b, "* %s\n", markdown.ListItem(f.Text))
-		for _, detail := range f.details() {
-			fmt.Fprintf(b, "  * %s\n", markdown.ListItem(detail))
-		}
-		if len(f.Next.Commands) > 0 {
-			b.WriteString(markdown.Fenced(strings.Join(f.Next.Commands, "\n")))
-		}
-		if f.Runbook != "" {
-			fmt.Fprintf(b, "  * [Runbook](%s)\n", f.Runbook)
-		}
-	}
-
-	for _, s := range sections(r) {
-		fmt.Fprintf(b, "\n## %s\n\n%s", s.title, markdown.Table(s.table))
-		for _, item := range s.items {
-			fmt.Fprintf(b, "* %s\n", markdown.ListItem(item))
-		}
-	}
 }
 
 func (f Finding) details() []string {
@@ -116,34 +42,37 @@ func (f Finding) details() []string {
 	return append(append(details, f.Figures...), "Next: "+f.Next.Text)
 }
 
-func sections(r Report) []section {
-	var all []section
+func sections(r Report) []display.Section {
+	all := []display.Section{{Title: "Why"}}
+	for _, f := range r.Findings {
+		all[0].Items = append(all[0].Items, display.Item{Text: f.Text, Details: f.details(), Commands: f.Next.Commands, Runbook: f.Runbook})
+	}
 	if len(r.Timeline) > 0 {
-		all = append(all, section{title: "Timeline", table: timelineTable(r.Timeline)})
+		all = append(all, display.Section{Title: "Timeline", Table: timelineTable(r.Timeline)})
 	}
 	if len(r.Expensive) > 0 {
-		all = append(all, section{title: "Expensive requests", table: requestTable(r.Expensive)})
+		all = append(all, display.Section{Title: "Expensive requests", Table: requestTable(r.Expensive)})
 	}
 	if len(r.Victims) > 0 {
-		all = append(all, section{title: "Requests that only waited", table: requestTable(r.Victims)})
+		all = append(all, display.Section{Title: "Requests that only waited", Table: requestTable(r.Victims)})
 	}
 	if len(r.Warnings) > 0 {
-		warnings := section{title: "Other warnings and errors"}
+		warnings := display.Section{Title: "Other warnings and errors"}
 		for _, w := range r.Warnings {
-			warnings.items = append(warnings.items, fmt.Sprintf("%s like: %s. %s", count(w.Count, "line"), strings.TrimSuffix(w.Text, "."), cmp.Or(w.Meaning, "There is no rule for this.")))
+			warnings.Items = append(warnings.Items, display.Item{Text: fmt.Sprintf("%s like: %s. %s", count(w.Count, "line"), strings.TrimSuffix(w.Text, "."), cmp.Or(w.Meaning, "There is no rule for this."))})
 		}
 		all = append(all, warnings)
 	}
 	if len(r.Notes) > 0 {
-		all = append(all, section{title: "Notes", items: r.Notes})
+		all = append(all, display.Section{Title: "Notes", Items: lines(r.Notes)})
 	}
 
-	read := section{title: "Read"}
+	read := display.Section{Title: "Read"}
 	for _, in := range r.Inputs {
-		read.items = append(read.items, in.Name+", "+describeLines(in.Lines))
+		read.Items = append(read.Items, display.Item{Text: in.Name + ", " + describeLines(in.Lines)})
 	}
 	if !r.From.IsZero() {
-		read.items = append(read.items, "Period: "+span(r.From, r.To)+" UTC")
+		read.Items = append(read.Items, display.Item{Text: "Period: " + span(r.From, r.To) + " UTC"})
 	}
 	return append(all, read)
 }
@@ -208,4 +137,11 @@ func span(from, to time.Time) string {
 		return first + " to " + to.Format(time.TimeOnly)
 	}
 	return first + " to " + last
+}
+
+func lines(texts []string) (items []display.Item) {
+	for _, text := range texts {
+		items = append(items, display.Item{Text: text})
+	}
+	return items
 }

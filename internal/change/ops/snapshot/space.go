@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // walFile is the size of a new write-ahead log, which a test restore creates too.
@@ -28,7 +28,7 @@ func checkFreeSpace(dir string, n, minFree int64) error {
 		syscall.ENOSPC, dir, formatBytes(space.Free), formatBytes(n), formatBytes(minFree))
 }
 
-func formatBytes(n int64) string { return cluster.Bytes(float64(n)) }
+func formatBytes(n int64) string { return display.Bytes(float64(n)) }
 
 // spaceCheckInterval is how many bytes are written between two checks of the free space.
 const spaceCheckInterval = 16 << 20

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
@@ -96,7 +97,7 @@ func alertRowOf(a alert.Alert, silenced bool, now time.Time) alertRow {
 	return alertRow{
 		Name: name, Severity: a.Labels["severity"], Runbook: runbookOf(name),
 		Summary: cmp.Or(a.Annotations["summary"], strings.TrimSpace(a.Annotations["description"])),
-		Since:   "for " + formatDuration(now.Sub(a.StartsAt)), Silenced: silenced,
+		Since:   "for " + display.Duration(now.Sub(a.StartsAt)), Silenced: silenced,
 	}
 }
 
@@ -105,5 +106,5 @@ func silenceText(s alert.Silence, now time.Time) string {
 	for _, m := range s.Conditions() {
 		what = append(what, m.Name+" "+m.Value)
 	}
-	return "Silenced until " + formatTime(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(joinWords(what), "everything") + ". " + s.Comment
+	return "Silenced until " + formatTime(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(display.List(what), "everything") + ". " + s.Comment
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -31,7 +32,7 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 			row.Rate = formatCount(float64(int64(p.Throughput)))
 		}
 		if p := run.Progress; p != nil && p.Left != nil && *p.Left > 0 {
-			row.State = "running, " + formatDuration(time.Duration(*p.Left*float64(time.Second))) + " left"
+			row.State = "running, " + display.Duration(time.Duration(*p.Left*float64(time.Second))) + " left"
 		}
 		if r := run.Report; r != nil {
 			row.P50, row.P99, row.Bottleneck = seconds(r.Latency.P50), seconds(r.Latency.P99), r.Bottleneck.What

@@ -1,7 +1,6 @@
 package page
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"net/url"
@@ -10,8 +9,9 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
-	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -28,18 +28,15 @@ type clusterPage struct {
 	Summary        string
 	Since          string // of the worst reason, or of the last event
 	NextFailure    string
-	Likewise       string   // other members to which the summary applies
-	Runbook        string   // for the summary
-	Reasons        []reason // besides the summary
-	Causes         []causeRow
-	BlindSpots     []diagnose.Remark
+	Runbook        string // for the worst reason
+	Findings       findingsPart
+	BlindSpots     []diagnose.Unchecked
 	Facts          []fact
 	Topology       topology
 	Members        []memberRow
 	Failed         []failure
 	Clients        []clientRow
-	APIServers     string             // which versions of clients they are
-	Findings       []diagnose.Finding // about the releases of etcd that run
+	APIServers     string // which versions of clients they are
 	Upgrades       []diagnose.Upgrade
 	ReleasesAsOf   string
 	Alerts         alertsPart
@@ -51,15 +48,6 @@ type clusterPage struct {
 	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
 	Events         []eventRow
 	Window         window // that the charts show
-}
-
-// reason is a reason for the state, with the runbook that helps.
-type reason struct {
-	Severity cluster.Severity
-	Text     string
-	Likewise string // other members to which the same applies
-	Since    string // "" if unknown
-	Runbook  string // name; "" if there is none
 }
 
 // fact is one value that describes the whole cluster.
@@ -76,7 +64,7 @@ type memberRow struct {
 	Says             string // whether it serves requests, or why not
 	Bad              bool   // it does not serve requests
 	Version          string
-	Size             string
+	Size, Memory     string
 	Used             int // percent of the quota
 	HasQuota         bool
 	Space            cluster.HealthState // of the database; "" for no colour
@@ -98,12 +86,12 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	p := clusterPage{
 		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
 		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
-		ReleasesAsOf: cluster.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
+		ReleasesAsOf: check.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
 	}
-	if reasons := reasonsOf(view.Health.Reasons, events, now); len(reasons) > 0 {
-		p.Likewise, p.Runbook, p.Reasons = reasons[0].Likewise, reasons[0].Runbook, reasons[1:]
+	if reasons := view.Health.Reasons(); len(reasons) > 0 {
+		p.Runbook = runbookOf(reasons[0].ID.Check().Alert)
 	}
-	p.BlindSpots = diagnose.Remarks(diagnose.BlindSpotsOf(view))
+	p.BlindSpots = diagnose.UncheckedOf(diagnose.BlindSpotsOf(view))
 
 	if v.Start.IsZero() {
 		return p
@@ -121,7 +109,8 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	}
 	slices.SortFunc(p.Members, func(a, b memberRow) int { return strings.Compare(a.Name, b.Name) })
 
-	p.APIServers = diagnose.Explain(diagnose.APIServersOf(view))
+	evidence := view.Evidence(now)
+	p.APIServers = diagnose.DescribeAPIServers(evidence.APIServers())
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
 			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.Frequencies(c.Versions), Methods: diagnose.Frequencies(c.Methods),
@@ -129,11 +118,11 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 		})
 	}
 
-	p.Findings, p.Upgrades = diagnose.Versions(view)
+	p.Upgrades = diagnose.UpgradesOf(evidence)
 	for _, f := range v.Failed {
 		p.Failed = append(p.Failed, failure{
 			Endpoint: cluster.SafeEndpoint(f.Endpoint), Member: f.Member,
-			Reason: cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason)), Text: f.Failure.Text,
+			Reason: f.Failure.Reason.Short(), Text: f.Failure.Text,
 		})
 	}
 	return p
@@ -144,35 +133,6 @@ func countOf(v *float64) string {
 		return unknown
 	}
 	return formatCount(*v)
-}
-
-// reasonsOf combines reasons that apply to several members.
-func reasonsOf(all []cluster.HealthReason, events []store.Event, now time.Time) []reason {
-	type kind struct {
-		code     string
-		severity cluster.Severity
-	}
-	var reasons []reason
-	indexes, others := map[kind]int{}, map[kind][]string{}
-	for _, r := range all {
-		k := kind{r.Code, r.Severity}
-		if index, ok := indexes[k]; ok && r.Member != "" {
-			others[k] = append(others[k], r.Member)
-			reasons[index].Likewise = joinWords(others[k])
-			continue
-		}
-		indexes[k] = len(reasons)
-		reasons = append(reasons, reason{Severity: r.Severity, Text: r.Text, Since: since(r, events, now), Runbook: runbookOf(r.Alert)})
-	}
-	return reasons
-}
-
-// runbookOf returns the name of an alert's runbook, "" if there is none.
-func runbookOf(alert string) string {
-	if slices.Contains(docs.Runbooks(), alert) {
-		return alert
-	}
-	return ""
 }
 
 // factsOf leaves out certificates and backups if there are none.
@@ -196,7 +156,7 @@ func backupFact(view *fleet.View, now time.Time) fact {
 		return f
 	}
 	last := b.List[0]
-	f.Value, f.Note = formatDuration(now.Sub(last.Time))+" ago", cluster.Bytes(float64(last.Size))
+	f.Value, f.Note = display.Duration(now.Sub(last.Time))+" ago", display.Bytes(float64(last.Size))
 	if !last.Proven.IsZero() {
 		f.Note += ", tested by a restore"
 	} else if b.Proof && b.ProofKnown() {
@@ -253,7 +213,7 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	case v.Leader.Leader == 0:
 		f.Note = "no confirmed leader"
 	case changed:
-		f.Note = "for " + formatDuration(now.Sub(since)) + ", term " + formatNumber(v.Term)
+		f.Note = "for " + display.Duration(now.Sub(since)) + ", term " + formatNumber(v.Term)
 	default:
 		f.Note = "no change since etcd-monitor started, term " + formatNumber(v.Term)
 	}
@@ -292,7 +252,7 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 		if !ok || quota.Bytes <= 0 || math.IsInf(quota.Bytes, 1) {
 			if maxUsed < 0 && size > largest {
 				largest = size
-				f.Value, f.Note = cluster.Bytes(float64(size)), "quota unknown"
+				f.Value, f.Note = display.Bytes(float64(size)), "quota unknown"
 			}
 			continue
 		}
@@ -305,28 +265,18 @@ func databaseFact(view *fleet.View, now time.Time) fact {
 		f.Bar, f.Used = true, min(int(math.Ceil(100*used)), 100)
 		f.Value = percent(used)
 		when := fullWhen(size, quota.Bytes, view.Growth, m, now)
-		f.Note = "of " + cluster.Bytes(quota.Bytes) + ", " + when
-		f.State = databaseState(view.Health, m.Label)
+		f.Note = "of " + display.Bytes(quota.Bytes) + ", " + when
+		f.State = colourOf(view.Health, check.Space, m.Label)
 	}
 	return f
 }
 
-// databaseState is the state of a member's database according to the cluster's health.
-func databaseState(h cluster.Health, member string) cluster.HealthState {
-	return stateOf(h, func(r cluster.HealthReason) bool {
-		return r.Member == member && (strings.HasPrefix(r.Code, "database_") || r.Code == "alarm_active")
-	})
-}
-
-// stateOf returns the state for the first of the reasons that are about something, "" for none.
-func stateOf(h cluster.Health, about func(cluster.HealthReason) bool) cluster.HealthState {
-	switch i := slices.IndexFunc(h.Reasons, about); {
-	case i < 0:
-		return ""
-	case h.Reasons[i].Severity == cluster.Critical:
-		return cluster.Unhealthy
+// colourOf returns the state that a subject gives a member or the cluster, and "" if that is healthy.
+func colourOf(h check.Health, subject check.Subject, member string) cluster.HealthState {
+	if state := h.StateOf(subject, member); state != cluster.Healthy {
+		return state
 	}
-	return cluster.Degraded
+	return ""
 }
 
 // farAhead is the limit beyond which a forecast based on a few hours is meaningless.
@@ -344,7 +294,7 @@ func fullWhen(size int64, quota float64, growth map[cluster.ID]cluster.Growth, m
 	case left > farAhead.Seconds():
 		return "not growing"
 	default:
-		return "full on " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + formatDuration(g.Over)
+		return "full on " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + display.Duration(g.Over)
 	}
 }
 
@@ -355,12 +305,12 @@ func certificateFact(view *fleet.View, now time.Time) fact {
 	}
 	first := slices.MinFunc(view.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	left := first.NotAfter.Sub(now)
-	f.Value, f.Note = formatDuration(left), "until "+first.NotAfter.UTC().Format("2 January 2006")
+	f.Value, f.Note = display.Duration(left), "until "+first.NotAfter.UTC().Format("2 January 2006")
 	if left <= 0 {
 		f.Value = "expired"
 		f.Note = first.NotAfter.UTC().Format("2 January 2006")
 	}
-	f.State = stateOf(view.Health, func(r cluster.HealthReason) bool { return strings.HasPrefix(r.Code, "certificate_") })
+	f.State = colourOf(view.Health, check.Certificates, "")
 	return f
 }
 
@@ -368,21 +318,27 @@ func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
 	r := memberRow{
 		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, view.Verdict.Leader, len(view.Verdict.List) > 0),
 		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
-		Fsync: formatSeconds(view.Disks[m.ID].WALFsync),
+		Fsync: formatSeconds(view.Disks[m.ID].WALFsync), Memory: unknown,
 	}
 	r.Bad = r.Says != serving && r.State == cluster.Unhealthy
 	if m.Status == nil {
 		return r
 	}
-	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), formatLatency(m.Status.Took)
+	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), display.Seconds(m.Status.Took.Seconds())
+	for i := range view.Digests {
+		if bytes, known := view.Digests[i].Value(cluster.DigestResidentMemory).Get(); known && view.Digests[i].Member == m.Label {
+			r.Memory = display.Bytes(bytes)
+		}
+	}
+
 	allocated, known := m.Status.DBSize.Get()
 	if !known {
 		return r
 	}
 	size := float64(allocated)
-	r.Size = cluster.Bytes(size)
+	r.Size = display.Bytes(size)
 	if q, ok := view.Quotas[m.ID]; ok && q.Bytes > 0 && !math.IsInf(q.Bytes, 1) {
-		r.Space = databaseState(view.Health, m.Label)
+		r.Space = colourOf(view.Health, check.Space, m.Label)
 		r.HasQuota, r.Used = true, min(int(math.Ceil(100*size/q.Bytes)), 100)
 	}
 	return r
@@ -429,7 +385,7 @@ func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
 
 	for _, f := range v.Failed {
 		if f.Member == m.Label {
-			return cmp.Or(failureTexts[f.Failure.Reason], string(f.Failure.Reason))
+			return f.Failure.Reason.Short()
 		}
 	}
 

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -45,23 +46,23 @@ func repeats(e store.Event, events []store.Event) bool {
 	})
 }
 
-// startEvents maps a health reason to the event that marks its beginning.
-var startEvents = map[string]store.EventType{
-	"unreachable":         store.ClusterUnreachable,
-	"quorum_lost":         store.QuorumLost,
-	"split_brain":         store.SplitBrainDetected,
-	"cluster_id_mismatch": store.SplitBrainDetected,
-	"member_down":         store.MemberDown,
-	"partition_suspected": store.PartitionDetected,
-	"alarm_active":        store.AlarmRaised,
-	"member_unstarted":    store.MemberAdded,
+// startEvents maps a finding to the event that marks its beginning.
+var startEvents = map[check.ID]store.EventType{
+	check.Unreachable:        store.ClusterUnreachable,
+	check.QuorumLost:         store.QuorumLost,
+	check.SplitBrain:         store.SplitBrainDetected,
+	check.ClusterIDMismatch:  store.SplitBrainDetected,
+	check.MemberDown:         store.MemberDown,
+	check.PartitionSuspected: store.PartitionDetected,
+	check.AlarmActive:        store.AlarmRaised,
+	check.MemberUnstarted:    store.MemberAdded,
 }
 
-// since says how long a reason has applied, "" if that is not known. An event may be
+// since says how long a finding has applied, "" if that is not known. An event may be
 // from before etcd-monitor was started.
-func since(r cluster.HealthReason, events []store.Event, now time.Time) string {
+func since(r check.Finding, events []store.Event, now time.Time) string {
 	from := r.Since
-	if kind, ok := startEvents[r.Code]; ok {
+	if kind, ok := startEvents[r.ID]; ok {
 		for _, e := range slices.Backward(events) {
 			if e.Type == kind && (r.Member == "" || e.Member == r.Member) {
 				from = e.Time
@@ -72,13 +73,13 @@ func since(r cluster.HealthReason, events []store.Event, now time.Time) string {
 	if from.IsZero() {
 		return ""
 	}
-	return "for " + formatDuration(now.Sub(from)) + ", since " + formatTime(from, now)
+	return "for " + display.Duration(now.Sub(from)) + ", since " + formatTime(from, now)
 }
 
 // sinceOf says how long the cluster has been in the state that its summary describes.
-func sinceOf(h cluster.Health, events []store.Event, now time.Time) string {
-	if len(h.Reasons) > 0 {
-		text := since(h.Reasons[0], events, now)
+func sinceOf(h check.Health, events []store.Event, now time.Time) string {
+	if reasons := h.Reasons(); len(reasons) > 0 {
+		text := since(reasons[0], events, now)
 		if text != "" {
 			text = "F" + text[1:] + "."
 		}
@@ -88,5 +89,5 @@ func sinceOf(h cluster.Health, events []store.Event, now time.Time) string {
 		return ""
 	}
 	last := events[len(events)-1]
-	return "Last event " + formatDuration(now.Sub(last.Time)) + " ago."
+	return "Last event " + display.Duration(now.Sub(last.Time)) + " ago."
 }

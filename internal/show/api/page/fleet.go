@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -48,7 +49,7 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 		v := &views[i]
 		row := clusterRow{
 			Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State, Summary: v.Health.Summary(),
-			More: max(len(v.Health.Reasons)-1, 0),
+			More: max(len(v.Health.Reasons())-1, 0),
 		}
 		voters, votersKnown := v.Verdict.Voters.Get()
 		if serving, known := v.Verdict.VotersConfirmed.Get(); known && votersKnown {
@@ -85,7 +86,7 @@ func fleetSummary(troubled, all int, query string) string {
 	case troubled == 0:
 		return fmt.Sprintf("All %d clusters are healthy.", all)
 	case troubled == 1:
-		return "1 of " + cluster.Count(all, "cluster") + " needs attention."
+		return "1 of " + display.Count(all, "cluster") + " needs attention."
 	}
 	return fmt.Sprintf("%d of %d clusters need attention.", troubled, all)
 }

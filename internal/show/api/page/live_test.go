@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
@@ -137,9 +138,9 @@ func TestViewsBeforeTheEndOfARound(t *testing.T) {
 		after time.Duration
 	}{
 		"certain":       {viewOf(1), firstWait},
-		"not known":     {&fleet.View{Health: cluster.Health{State: cluster.Unhealthy, Reasons: []cluster.HealthReason{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
+		"not known":     {&fleet.View{Health: check.Health{State: cluster.Unhealthy, Findings: []check.Finding{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
 		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence / 2}}}}}, roundWait},
-		"gone":          {&fleet.View{Health: cluster.Health{Reasons: []cluster.HealthReason{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, firstWait},
+		"gone":          {&fleet.View{Health: check.Health{Findings: []check.Finding{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, firstWait},
 		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence}}}}}, firstWait},
 	} {
 		t.Run(name, func(t *testing.T) {

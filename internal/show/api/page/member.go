@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
@@ -18,11 +20,11 @@ import (
 type memberPage struct {
 	Cluster, ClusterPath string
 	memberRow
-	Summary string
-	Reasons []reason
-	Groups  []group
-	Calls   []call // client requests by method, most frequent first
-	Told    string // when the member's own metrics were read, or why not
+	Summary  string
+	Findings []findingRow
+	Groups   []group
+	Calls    []call // client requests by method, most frequent first
+	Told     string // when the member's own metrics were read, or why not
 }
 
 // group is a list of values under one heading.
@@ -43,11 +45,8 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 		Cluster: view.Verdict.Cluster, ClusterPath: url.PathEscape(view.Verdict.Cluster), memberRow: memberRowOf(m, view),
 		Told: "etcd-monitor does not read this member's own metrics.",
 	}
-	for _, r := range view.Health.Reasons {
-		if r.Member == m.Label {
-			p.Reasons = append(p.Reasons, reason{Severity: r.Severity, Text: r.Text, Runbook: runbookOf(r.Alert)})
-		}
-	}
+	its := slices.DeleteFunc(slices.Clone(view.Health.Findings), func(f check.Finding) bool { return f.Member != m.Label })
+	p.Findings = findingRows(its, nil, now)
 	p.Summary = memberSummary(&p.memberRow)
 
 	var d cluster.Digest
@@ -58,9 +57,9 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 		d = view.Digests[i].Digest
 		switch failure := view.Digests[i].Failure; {
 		case !d.At.IsZero():
-			p.Told = "The member's own metrics were read " + formatDuration(now.Sub(d.At)) + " ago."
+			p.Told = "The member's own metrics were read " + display.Duration(now.Sub(d.At)) + " ago."
 		case failure != "":
-			p.Told = "The member's own metrics cannot be read: " + failureTexts[failure] + "."
+			p.Told = "The member's own metrics cannot be read: " + failure.Short() + "."
 		}
 	}
 
@@ -97,7 +96,7 @@ func identityGroup(view *fleet.View, m *cluster.Member, d cluster.Digest, now ti
 
 	if start, known := d.Value(cluster.DigestStartTime).Get(); known {
 		at := time.Unix(int64(start), 0)
-		g.add("Running for", formatDuration(now.Sub(at)), "since "+formatTime(at, now))
+		g.add("Running for", display.Duration(now.Sub(at)), "since "+formatTime(at, now))
 	}
 
 	for _, a := range view.Advertised {
@@ -125,16 +124,16 @@ func databaseGroup(view *fleet.View, m *cluster.Member, now time.Time) group {
 	if !known {
 		return g
 	}
-	g.add("Size", cluster.Bytes(float64(size)), "")
+	g.add("Size", display.Bytes(float64(size)), "")
 	if used, ok := m.Status.DBInUse.Get(); ok {
-		g.add("In use", cluster.Bytes(float64(used)), "defragmentation would free "+cluster.Bytes(float64(max(size-used, 0))))
+		g.add("In use", display.Bytes(float64(used)), "defragmentation would free "+display.Bytes(float64(max(size-used, 0))))
 	}
 	switch q, ok := view.Quotas[m.ID]; {
 	case !ok:
 	case math.IsInf(q.Bytes, 1):
 		g.add("Quota", "none", "")
 	default:
-		g.add("Quota", cluster.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m, now))
+		g.add("Quota", display.Bytes(q.Bytes), fullWhen(size, q.Bytes, view.Growth, m, now))
 	}
 	if rev := m.Status.Revision; rev.OK {
 		g.add("Revision", formatNumber(rev), "")
@@ -178,10 +177,10 @@ func diskGroup(view *fleet.View, m *cluster.Member, d cluster.Digest) group {
 func processGroup(d cluster.Digest) group {
 	g := group{Name: "Process"}
 	if v, known := d.Value(cluster.DigestResidentMemory).Get(); known {
-		g.add("Memory", cluster.Bytes(v), "resident")
+		g.add("Memory", display.Bytes(v), "resident")
 	}
 	if v, known := d.Value(cluster.DigestCPU).Get(); known {
-		g.add("CPU time", formatDuration(time.Duration(v*float64(time.Second))), "since it started")
+		g.add("CPU time", display.Duration(time.Duration(v*float64(time.Second))), "since it started")
 	}
 	open, openKnown := d.Value(cluster.DigestOpenFDs).Get()
 	if limit, known := d.Value(cluster.DigestMaxFDs).Get(); known && openKnown {
@@ -234,7 +233,7 @@ func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) group 
 
 	for _, c := range view.Certificates {
 		if endpoints[c.Endpoint] {
-			g.add(c.Subject, formatDuration(c.NotAfter.Sub(now)), "until "+c.NotAfter.UTC().Format("2 January 2006")+", "+c.Kind)
+			g.add(c.Subject, display.Duration(c.NotAfter.Sub(now)), "until "+c.NotAfter.UTC().Format("2 January 2006")+", "+c.Kind)
 		}
 	}
 	return g

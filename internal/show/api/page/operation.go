@@ -3,8 +3,8 @@ package page
 import (
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 type operationRow struct {
@@ -32,7 +32,7 @@ func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {
 				row.States[i] = r.Steps[i].State
 			}
 			if r.Gained > 0 {
-				row.Gain = cluster.Bytes(float64(r.Gained))
+				row.Gain = display.Bytes(float64(r.Gained))
 			}
 		}
 		rows = append(rows, row)

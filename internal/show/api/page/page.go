@@ -33,11 +33,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
-	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
 // Fleet provides the state of the live clusters. *fleet.Fleet implements it.
@@ -85,7 +85,7 @@ type Options struct {
 	Benchmarks func(cluster string) []jobs.Run    // the last ones, newest first
 	Operations func(cluster string) []ops.Job     // likewise
 	Remedies   func(cluster string) remedy.Report // of the remediation policies
-	Ctl        func(cluster string) string        // the start of a command line of ctl
+	Findings   func(*fleet.View) []check.Finding  // with their steps
 	// Metrics reports whether the user may read /metrics.
 	Metrics func(r *http.Request) bool
 	// MayChange reports whether the user may start and cancel benchmarks and operations.
@@ -260,7 +260,7 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window) clu
 		p.Logger.Warn("cannot read the history", "cluster", name, "err", err)
 	}
 	model := clusterPageOf(view, points, events, now)
-	model.Causes = causeRows(diagnose.CausesOf(view, p.Ctl), now)
+	model.Findings = findingsPartOf(p.Findings(view), events, now)
 	model.Window = span
 	if span.Fixed {
 		events = slices.DeleteFunc(events, func(e store.Event) bool { return e.Time.Before(span.From) || e.Time.After(span.To) })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -20,20 +21,12 @@ var now = time.Date(2026, 1, 31, 3, 0, 0, 0, time.UTC)
 func TestWords(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ got, want string }{
-		{formatLatency(30 * time.Microsecond), "< 0.1 ms"},
-		{formatLatency(1234 * time.Microsecond), "1.2 ms"},
-		{formatLatency(12345 * time.Microsecond), "12 ms"},
-		{formatLatency(2100 * time.Millisecond), "2.1 s"},
-		{formatDuration(59 * time.Second), "59 s"},
-		{formatDuration(90 * time.Minute), "1 h 30 min"},
-		{formatDuration(30 * time.Hour), "30 h"},
-		{formatDuration(80 * time.Hour), "3 days"},
 		{formatTime(now.Add(-time.Hour), now), "02:00:00"},
 		{formatTime(now.Add(-4*time.Hour), now), "30 Jan 23:00"},
 		{formatForecast(now.Add(5*time.Hour), now), "31 January at 08:00"},
 		{formatForecast(now.Add(40*24*time.Hour), now), "12 March"},
 		{formatForecast(now.Add(400*24*time.Hour), now), "March 2027"},
-		{fullWhen(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {Size: 1 << 10, Over: 5 * time.Minute}}, &cluster.Member{ID: 1}, now), "full on 31 January at 03:17 if it grows as in the last 5 min"},
+		{fullWhen(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {Size: 1 << 10, Over: 5 * time.Minute}}, &cluster.Member{ID: 1}, now), "full on 31 January at 03:17 if it grows as in the last 5 minutes"},
 		{fullWhen(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {}}, &cluster.Member{ID: 1}, now), "not growing"},
 		{fullWhen(2<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "full"},
 		{fullWhen(1<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "growth rate not known yet"},
@@ -42,7 +35,6 @@ func TestWords(t *testing.T) {
 		{percent(0.999), "99 %"},
 		{formatCount(1234567), "1\u202f234\u202f567"},
 		{formatCount(-1234), "-1\u202f234"},
-		{joinWords([]string{"a", "b", "c"}), "a, b and c"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%q, want %q", c.got, c.want)
@@ -159,16 +151,16 @@ func TestSince(t *testing.T) {
 		return store.Event{Time: now.Add(time.Duration(minutes) * time.Minute), Type: kind, Member: member}
 	}
 	events := []store.Event{at(-50, store.MemberDown, "a"), at(-40, store.MemberUp, "a"), at(-30, store.MemberDown, "a"), at(-10, store.MemberDown, "b")}
-	if got := since(cluster.HealthReason{Code: "member_down", Member: "a"}, events, now); got != "for 30 min, since 02:30:00" {
+	if got := since(check.Finding{ID: check.MemberDown, Member: "a"}, events, now); got != "for 30 minutes, since 02:30:00" {
 		t.Error(got)
 	}
-	if got := since(cluster.HealthReason{Code: "database_near_quota", Member: "a"}, events, now); got != "" {
+	if got := since(check.Finding{ID: check.DatabaseNearQuota, Member: "a"}, events, now); got != "" {
 		t.Errorf("%q, although no event shows it", got)
 	}
-	if got := since(cluster.HealthReason{Code: "no_fault_tolerance", Since: now.Add(-time.Hour)}, events, now); got != "for 1 h 0 min, since 02:00:00" {
+	if got := since(check.Finding{ID: check.NoFaultTolerance, Since: now.Add(-time.Hour)}, events, now); got != "for 60 minutes, since 02:00:00" {
 		t.Error(got)
 	}
-	if got := sinceOf(cluster.Health{}, events, now); got != "Last event 10 min ago." {
+	if got := sinceOf(check.Health{}, events, now); got != "Last event 10 minutes ago." {
 		t.Error(got)
 	}
 }
@@ -291,11 +283,11 @@ func TestBackupFact(t *testing.T) {
 		{nil, " "},
 		{&fleet.Backups{Failure: "refused"}, unknown + " backups cannot be read: refused"},
 		{&fleet.Backups{OK: true, State: backup.State{LeftOut: []backup.Note{{Reason: backup.Incomplete}}}}, "none no backup found; 1 left out (incomplete)"},
-		{&fleet.Backups{OK: true, List: []store.Backup{last}, State: backup.State{Count: 1, Unread: []backup.Note{{Reason: backup.Archived}}}}, "3 h ago 5.0 MiB; 1 not read (archived)"},
+		{&fleet.Backups{OK: true, List: []store.Backup{last}, State: backup.State{Count: 1, Unread: []backup.Note{{Reason: backup.Archived}}}}, "3 hours ago 5.0 MiB; 1 not read (archived)"},
 		{&fleet.Backups{OK: true}, "none no backup found"},
-		{&fleet.Backups{OK: true, List: []store.Backup{last}}, "3 h ago 5.0 MiB"},
-		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{last, proven}}, "3 h ago 5.0 MiB, not tested"},
-		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{proven}}, "3 h ago 5.0 MiB, tested by a restore"},
+		{&fleet.Backups{OK: true, List: []store.Backup{last}}, "3 hours ago 5.0 MiB"},
+		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{last, proven}}, "3 hours ago 5.0 MiB, not tested"},
+		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{proven}}, "3 hours ago 5.0 MiB, tested by a restore"},
 	} {
 		if f := backupFact(&fleet.View{Backups: tt.backups}, now); f.Value+" "+f.Note != tt.want {
 			t.Errorf("%+v: %q %q, want %s", tt.backups, f.Value, f.Note, tt.want)
@@ -315,7 +307,7 @@ func TestUnconfirmedAlerts(t *testing.T) {
 	sent := alert.Alert{Cluster: "prod", StartsAt: now.Add(-2 * time.Hour), ReceivedAt: now.Add(-time.Hour)}
 	sent.Labels = map[string]string{"alertname": "EtcdMemberDown", "cluster": "prod"}
 	a := &alerts{received: notified{sent}}
-	if got := a.forCluster("prod", now).Firing; len(got) != 1 || got[0].Since != "for 2 h, not confirmed since 02:00:00" {
+	if got := a.forCluster("prod", now).Firing; len(got) != 1 || got[0].Since != "for 2 hours, not confirmed since 02:00:00" {
 		t.Errorf("%+v", got)
 	}
 	if got := a.forCluster("other", now).Firing; len(got) != 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 )
@@ -66,7 +67,7 @@ type remedyRow struct {
 func remedyRows(list []remedy.Proposal, now time.Time) []remedyRow {
 	rows := make([]remedyRow, len(list))
 	for i, p := range list {
-		rows[i] = remedyRow{Proposal: p, Text: p.Summary(), Lasting: "for " + formatDuration(now.Sub(p.Since)) + ", since " + formatTime(p.Since, now)}
+		rows[i] = remedyRow{Proposal: p, Text: p.Summary(), Lasting: "for " + display.Duration(now.Sub(p.Since)) + ", since " + formatTime(p.Since, now)}
 		if !p.Until.IsZero() {
 			rows[i].HeldUntil = formatTime(p.Until, now)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
@@ -182,7 +183,7 @@ func inSentences(nodes []node) string {
 	}
 	var text []string
 	for _, note := range notes {
-		text = append(text, joinWords(by[note])+": "+cmp.Or(note, "follower")+".")
+		text = append(text, display.List(by[note])+": "+cmp.Or(note, "follower")+".")
 	}
 	return strings.Join(text, " ")
 }

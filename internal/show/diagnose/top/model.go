@@ -10,8 +10,10 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
@@ -224,8 +226,8 @@ func (m Model) ofFleet() (head, list []Line) {
 // list renders a table whose second column is the health.
 func (m Model) list(table [][]string) []Line {
 	var lines []Line
-	for i, cells := range diagnose.Columns(table) {
-		l := Line{Text: strings.TrimRight(strings.Join(cells, ""), " ")}
+	for i, text := range display.Table(table) {
+		l := Line{Text: text}
 		if i > 0 {
 			l.Chosen, l.Tone = table[i][0] == m.Chosen, cluster.HealthState(table[i][1])
 		}
@@ -239,12 +241,7 @@ func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 	if len(r.Reasons) == 0 {
 		head = append(head, wrap(r.Summary, width)...)
 	}
-	for _, why := range r.Reasons {
-		head = append(head, wrap(string(why.Severity)+": "+why.Text, width)...)
-	}
-	for _, c := range r.Causes {
-		head = append(head, wrap("probable cause: "+c.Text, width)...)
-	}
+	head = append(head, findings(r, r.Findings, width)...)
 	if r.NextFailure != "" {
 		head = append(head, wrap(r.NextFailure, width)...)
 	}
@@ -253,6 +250,28 @@ func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 		return append(head, unreachable(r, "", width)...), nil
 	}
 	return head, m.list(diagnose.MemberTable(*r))
+}
+
+// findings lists the faults, with the first step after the first of them, and then names the remarks.
+func findings(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
+	faults, remarks := check.Split(all)
+	for i, f := range check.Folded(faults) {
+		lines = append(lines, wrap(fmt.Sprintf("%s: %s [%s]", f.Severity, f.Sentence(r.Time), f.ID), width)...)
+		if i == 0 && len(f.Steps) > 0 {
+			lines = append(lines, wrap("next: "+f.Steps[0].String(), width)...)
+		}
+	}
+
+	var ids []string
+	for _, f := range remarks {
+		if !slices.Contains(ids, string(f.ID)) {
+			ids = append(ids, string(f.ID))
+		}
+	}
+	if len(ids) > 0 {
+		lines = append(lines, wrap("diagnose has remarks on: "+strings.Join(ids, ", "), width)...)
+	}
+	return lines
 }
 
 // unreachable lists the endpoints of a member that do not answer, with the reasons. A
@@ -269,14 +288,11 @@ func unreachable(r *diagnose.Report, member string, width int) []Line {
 
 func ofMember(r *diagnose.Report, m *diagnose.Member, width int) []Line {
 	lines := []Line{{Text: fmt.Sprintf("Member %s of %s is %s.", m.Name, r.Cluster, m.Health), Tone: m.Health}}
-	for _, why := range r.Reasons {
-		if why.Member == m.Name {
-			lines = append(lines, wrap(string(why.Severity)+": "+why.Text, width)...)
-		}
-	}
+	its := slices.DeleteFunc(slices.Clone(r.Findings), func(f check.Finding) bool { return !f.About(m.Name) })
+	lines = append(lines, findings(r, its, width)...)
 	lines = append(append(lines, unreachable(r, m.Name, width)...), Line{})
-	for _, cells := range diagnose.Columns(diagnose.Details(*m)) {
-		lines = append(lines, Line{Text: strings.Join(cells, "")})
+	for _, text := range display.Table(diagnose.Details(*m)) {
+		lines = append(lines, Line{Text: text})
 	}
 	return lines
 }

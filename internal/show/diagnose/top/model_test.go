@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
@@ -19,7 +20,11 @@ func reports() []diagnose.Report {
 		{Cluster: "well", Health: cluster.Healthy, Summary: "There is a quorum.", Members: []diagnose.Member{member("w1", cluster.Healthy)}},
 		{
 			Cluster: "ill", Health: cluster.Unhealthy, Summary: "The quorum is lost.",
-			Reasons: []diagnose.Reason{{Severity: cluster.Critical, Text: "The quorum is lost."}, {Severity: cluster.Warning, Member: "i2", Text: "Member i2 does not answer."}},
+			Reasons: []diagnose.Reason{{Severity: cluster.Critical, Text: "The quorum is lost."}},
+			Findings: []check.Finding{
+				{ID: check.QuorumLost, Severity: cluster.Critical, Text: "The quorum is lost."},
+				{ID: check.MemberDown, Severity: cluster.Warning, Member: "i2", Text: "Member i2 does not answer."},
+			},
 			Members: []diagnose.Member{member("i1", cluster.Healthy), member("i2", cluster.Unhealthy)},
 		},
 	}
@@ -87,7 +92,7 @@ func TestSizes(t *testing.T) {
 	many := reports()
 	for i := range 100 {
 		many[1].Members = append(many[1].Members, diagnose.Member{Name: fmt.Sprintf("m%03d", i), Health: cluster.Healthy})
-		many[1].Reasons = append(many[1].Reasons, diagnose.Reason{Text: strings.Repeat("reasons ", 20)})
+		many[1].Findings = append(many[1].Findings, check.Finding{Text: strings.Repeat("reasons ", 20)})
 	}
 	m := Model{}.With(many, time.Time{})
 	m, _ = m.Press(Open)

@@ -1,0 +1,117 @@
+package display
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// Markdown returns the report in GitHub's Markdown, in which untrusted text stays text.
+func (r Report) Markdown() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# %s\n", escape(textfile.Visible(r.Title)))
+	for _, s := range r.visible() {
+		if s.Title != "" {
+			fmt.Fprintf(&b, "\n## %s\n", s.Title)
+		}
+
+		b.WriteString("\n" + markdownTable(s.Table))
+		if len(s.Table) > 0 && len(s.Items) > 0 {
+			b.WriteString("\n")
+		}
+		for _, it := range s.Items {
+			it.writeMarkdown(&b)
+		}
+	}
+	return b.String()
+}
+
+func (it Item) writeMarkdown(b *strings.Builder) {
+	if it.Word != "" {
+		it.Word = "**" + it.Word + "**: "
+	}
+
+	fmt.Fprintf(b, "* %s%s\n", it.Word, listItem(it.Text))
+	for _, detail := range it.Details {
+		fmt.Fprintf(b, "  * %s\n", listItem(detail))
+	}
+	if len(it.Commands) > 0 {
+		b.WriteString(fenced(strings.Join(it.Commands, "\n")))
+	}
+	if it.Runbook != "" {
+		fmt.Fprintf(b, "  * [Runbook](%s)\n", it.Runbook)
+	}
+}
+
+// markdownTable returns a table whose first row is its header.
+func markdownTable(rows [][]string) string {
+	var b strings.Builder
+	for i, row := range rows {
+		for _, cell := range row {
+			b.WriteString("| " + escape(cell) + " ")
+		}
+		b.WriteString("|\n")
+		if i == 0 {
+			b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
+		}
+	}
+	return b.String()
+}
+
+// fenced returns commands as a code block in a list item. No line of them can end the block.
+func fenced(commands string) string {
+	fence := "```"
+	for strings.Contains(commands, fence) {
+		fence += "`"
+	}
+	return fmt.Sprintf("  %ssh\n  %s\n  %[1]s\n", fence, strings.ReplaceAll(commands, "\n", "\n  "))
+}
+
+var (
+	// escapes covers what has a meaning within a line, including the beginnings of automatic
+	// links and of formulas. Other punctuation stays, because the source is also read as it is.
+	escapes = strings.NewReplacer(
+		`\u`, `\u`, `\x`, `\x`, // as textfile.Visible writes them; a backslash before a letter has no meaning
+		`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "[", `\[`, "]", `\]`, "|", `\|`, "#", `\#`, "$", `\$`, "@", `\@`,
+		"://", `\://`, "www.", `www\.`, "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", "&#10;", "\t", "&#9;",
+	)
+	// reference matches the links to etcd and Kubernetes that reports give as their sources.
+	reference = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
+	// listMarker matches a beginning whose last character would start a list or a rule.
+	listMarker = regexp.MustCompile(`^([-+]|\d+[.)]( |$))`)
+)
+
+// escape returns Markdown that is rendered as text itself, because reports contain untrusted
+// names from etcd. Only references become links.
+func escape(text string) string {
+	words := strings.Split(text, " ")
+	for i, word := range words {
+		words[i] = escapes.Replace(word)
+		if reference.MatchString(word) {
+			words[i] = "<" + word + ">"
+		}
+	}
+	text = strings.Join(words, " ")
+
+	// Spaces at the ends would be dropped, or would begin a code block.
+	if rest, ok := strings.CutPrefix(text, " "); ok {
+		text = "&#32;" + rest
+	}
+	if rest, ok := strings.CutSuffix(text, " "); ok {
+		text = rest + "&#32;"
+	}
+	return text
+}
+
+// listItem is escape for the text of a list item, at whose beginning more has a meaning.
+func listItem(text string) string {
+	text = escape(text)
+	marker := strings.TrimSuffix(listMarker.FindString(text), " ")
+	if marker == "" {
+		return text
+	}
+	last := len(marker) - 1
+	return text[:last] + `\` + text[last:]
+}

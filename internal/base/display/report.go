@@ -1,0 +1,132 @@
+package display
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// Report is a document for people. Its texts may be untrusted, apart from the titles of sections,
+// the words of items and the addresses of runbooks.
+type Report struct {
+	Title    string
+	Sections []Section // those without content are left out
+}
+
+// Section is a part of a report: a table, then a list.
+type Section struct {
+	Title string
+	Table [][]string // begins with the header
+	Items []Item
+}
+
+// Item is an entry of a list.
+type Item struct {
+	Word     string // stands before the text, as a severity does; may be empty
+	Text     string
+	Details  []string // lines below the text
+	Commands []string
+	Runbook  string // a URL; may be empty
+}
+
+// Steps returns an item for each step.
+func Steps(steps []Step) []Item {
+	items := make([]Item, len(steps))
+	for i, s := range steps {
+		items[i] = Item{Text: s.Text, Commands: s.Commands}
+	}
+	return items
+}
+
+// Text returns the report for a terminal. With colours, states and severities stand out.
+func (r Report) Text(colours bool) string {
+	paint := func(line string) string { return line }
+	if colours {
+		paint = coloured
+	}
+
+	var b strings.Builder
+	fmt.Fprintln(&b, paint(textfile.Visible(r.Title)))
+	for _, s := range r.visible() {
+		if s.Title != "" {
+			fmt.Fprintf(&b, "\n%s\n", strings.ToUpper(s.Title))
+		}
+		for _, line := range Table(s.Table) {
+			fmt.Fprintf(&b, "  %s\n", paint(line))
+		}
+		for _, it := range s.Items {
+			it.writeText(&b, paint)
+		}
+	}
+	return b.String()
+}
+
+// wordWidth is the room for the word before the text of an item.
+const wordWidth = 10
+
+func (it Item) writeText(b *strings.Builder, paint func(string) string) {
+	word, indent := "", "    "
+	if it.Word != "" {
+		word = paint(it.Word) + strings.Repeat(" ", max(wordWidth-len(it.Word), 1))
+		indent += strings.Repeat(" ", wordWidth)
+	}
+
+	fmt.Fprintf(b, "  %s%s\n", word, it.Text)
+	for _, detail := range it.Details {
+		fmt.Fprintf(b, "%s%s\n", indent, detail)
+	}
+	for _, command := range it.Commands {
+		fmt.Fprintf(b, "%s%s\n", indent, command)
+	}
+	if it.Runbook != "" {
+		fmt.Fprintf(b, "%sRunbook: %s\n", indent, it.Runbook)
+	}
+}
+
+// visible returns copies of the sections that have content, in which no text can control a terminal.
+func (r Report) visible() []Section {
+	var all []Section
+	for _, s := range r.Sections {
+		safe := Section{Title: s.Title}
+		for _, row := range s.Table {
+			safe.Table = append(safe.Table, visible(row))
+		}
+		for _, it := range s.Items {
+			it.Text, it.Details, it.Commands = textfile.Visible(it.Text), visible(it.Details), visible(it.Commands)
+			safe.Items = append(safe.Items, it)
+		}
+
+		if len(safe.Table)+len(safe.Items) > 0 {
+			all = append(all, safe)
+		}
+	}
+	return all
+}
+
+func visible(texts []string) []string {
+	safe := make([]string, len(texts))
+	for i, text := range texts {
+		safe[i] = textfile.Visible(text)
+	}
+	return safe
+}
+
+var (
+	// colourCodes are the parameters of ANSI's Select Graphic Rendition, by state or severity.
+	colourCodes = map[string]string{
+		"healthy": "32", "degraded": "33", "warning": "33", "unhealthy": "1;31", "critical": "1;31", "unknown": "35",
+	}
+	wordPattern = regexp.MustCompile(`[^ .]+`)
+)
+
+// coloured colours the states and severities in a line.
+func coloured(line string) string {
+	return wordPattern.ReplaceAllStringFunc(line, func(found string) string {
+		if code, ok := colourCodes[found]; ok {
+			return "\x1b[" + code + "m" + found + "\x1b[0m"
+		}
+		return found
+	})
+}

@@ -1,0 +1,42 @@
+package display
+
+import (
+	"strings"
+	"text/tabwriter"
+)
+
+// Aligned aligns the columns of each table in a text. Tabs separate the cells, and a line without
+// any ends a table.
+func Aligned(text string) string {
+	var padded, trimmed strings.Builder
+	table := tabwriter.NewWriter(&padded, 0, 0, 2, ' ', 0)
+	_, _ = table.Write([]byte(text)) // A strings.Builder does not fail.
+	_ = table.Flush()
+
+	for line := range strings.Lines(padded.String()) {
+		trimmed.WriteString(strings.TrimRight(line, " \n") + "\n") // An empty last cell leaves blanks.
+	}
+	return trimmed.String()
+}
+
+// oneLine keeps the text of a cell from ending its cell or its row.
+var oneLine = strings.NewReplacer("\t", " ", "\n", " ", "\v", " ", "\f", " ")
+
+// Table returns one line for each row, with aligned columns.
+func Table(rows [][]string) []string {
+	if len(rows) == 0 {
+		return nil
+	}
+
+	var text strings.Builder
+	for _, row := range rows {
+		for i, cell := range row {
+			if i > 0 {
+				text.WriteByte('\t')
+			}
+			text.WriteString(oneLine.Replace(cell))
+		}
+		text.WriteByte('\n')
+	}
+	return strings.Split(strings.TrimSuffix(Aligned(text.String()), "\n"), "\n")
+}

@@ -1,0 +1,17 @@
+package cluster
+
+// Disk holds recent disk latencies of a member, in seconds: the 99th percentiles,
+// and the 95th for comparison.
+type Disk struct {
+	WALFsync, WALFsyncP95           Opt[float64] // fsync of the write-ahead log
+	BackendCommit, BackendCommitP95 Opt[float64] // commit to the database file
+}
+
+// Rate is how often clients other than etcd-monitor requested something.
+type Rate struct {
+	// Name is a method, such as KV/Range, or the version of the clients' etcd library, such as
+	// 3.6; "unknown" if they do not send it, "other" if it is not a version of etcd.
+	Name      string
+	PerSecond float64
+	Failed    float64 // requests per second that failed because of etcd; 0 for versions
+}

@@ -1,0 +1,77 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Access is about the permissions of our own user.
+const Access Subject = "Access"
+
+// The entries on access.
+const (
+	LoginRejected ID = "login_rejected"
+	StatusDenied  ID = "status_denied"
+	HashDenied    ID = "hash_denied"
+)
+
+// unseen is what follows if members do not tell us their state.
+var unseen = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
+
+var access = subject{name: Access, detectors: []func(*search){findMissingPermissions}, checks: []Check{
+	{
+		ID: LoginRejected, Meaning: "etcd requires a login, and we have none or a wrong one.", Needs: []Source{ClientAPI},
+		Explains: unseen, Steps: logIn,
+	},
+	{
+		ID: StatusDenied, Meaning: "Our user may not read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
+		Steps: grantRoot("In this release, only root can read the status or the member list. In 3.5.32, 3.6.12, 3.7.0 and later, any user can. " +
+			"If you cannot upgrade yet, grant the role root:"),
+	},
+	{
+		ID: HashDenied, Meaning: "Our user may not read the hashes of the members' data.", Needs: []Source{ClientAPI}, Explains: []ID{DataNotCompared},
+		Steps: grantRoot("A comparison needs the role root in every release. Run this check as a user who has it, or grant it:"),
+	},
+}}
+
+func findMissingPermissions(s *search) {
+	v := &s.Verdict
+	if slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason == cluster.ReasonAuth }) {
+		s.add(LoginRejected, cluster.Warning, "", "etcd rejects our requests, because the login is missing or wrong.")
+	}
+
+	denied := func(p cluster.Permission) bool { return !p.Allowed && (p.RPC == "Status" || p.RPC == "MemberList") }
+	if !s.has(LoginRejected) && slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return slices.ContainsFunc(m.Permissions, denied) }) {
+		s.add(StatusDenied, cluster.Warning, "", "Our user is not permitted to read the status or the member list.")
+	}
+
+	if slices.ContainsFunc(s.BlindSpots, func(b cluster.BlindSpot) bool {
+		return b.Subject == cluster.SubjectHash && (b.Reason == cluster.ReasonDenied || b.Reason == cluster.ReasonAuth)
+	}) {
+		s.add(HashDenied, cluster.Warning, "", "The data could not be compared, because our user is not permitted to read their hashes.")
+	}
+}
+
+// user returns our user for a command, or the one that the manual suggests.
+func (s *Situation) user() string {
+	return config.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
+}
+
+func logIn(s *Situation, _ Finding) []display.Step {
+	if s.Config.Auth.Username == "" {
+		return do("etcd requires authentication. Create a user without any role, then use --username and --password-file, "+
+			"or a client certificate with the user as its common name:", "ETCDCTL_USER=root etcdctl user add "+s.user())
+	}
+	return do("etcd rejects the login. Check that the user exists and that the password is correct:",
+		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
+}
+
+func grantRoot(text string) func(*Situation, Finding) []display.Step {
+	return func(s *Situation, _ Finding) []display.Step {
+		return do(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.user()+" root")
+	}
+}

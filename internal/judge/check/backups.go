@@ -1,0 +1,86 @@
+package check
+
+import (
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Backup is about the backups of a cluster.
+const Backup Subject = "Backups"
+
+// The entries on backups.
+const (
+	BackupsUnreadable  ID = "backups_unreadable"
+	SnapshotNeverTaken ID = "snapshot_never_taken"
+	SnapshotTooOld     ID = "snapshot_too_old"
+	BackupsEndangered  ID = "backups_endangered"
+)
+
+// Backups is what was found where the backups of a cluster are kept.
+type Backups struct {
+	Failure string    // why that place cannot be read; the rest is empty then
+	Newest  time.Time // when the newest was taken; zero if there is none
+	Hazards []Hazard
+}
+
+// Hazard is a tool that would delete backups because our records lie beside them.
+type Hazard struct {
+	Text    string
+	Backups []string // checking these moves the records
+}
+
+var backups = subject{name: Backup, detectors: []func(*search){findMissingBackups}, checks: []Check{
+	{
+		ID: BackupsUnreadable, Meaning: "The place of the backups cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+	},
+	{
+		ID: SnapshotNeverTaken, Meaning: "The place of the backups has none of this cluster.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+		Steps: fixed("There is no backup. This says how to take one, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
+	},
+	{
+		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},
+		Thresholds: []string{config.ThresholdSnapshotMaxAge}, Alert: "EtcdSnapshotTooOld",
+	},
+	{
+		ID: BackupsEndangered, Meaning: "Another tool would delete its backups because our records lie beside them.", Needs: []Source{BackupFiles},
+		Steps: moveRecords,
+	},
+	byRule("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
+}}
+
+func findMissingBackups(s *search) {
+	b, configured := s.Backups.Get()
+	switch age := s.Now.Sub(b.Newest); {
+	case !configured:
+	case b.Failure != "":
+		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read: %s", b.Failure)
+	case b.Newest.IsZero():
+		s.add(SnapshotNeverTaken, cluster.Warning, "", "No backup was found.")
+	case s.exceeds(age.Seconds(), config.ThresholdSnapshotMaxAge):
+		s.add(SnapshotTooOld, cluster.Warning, "", "The newest backup is %s old, and the limit is %s.",
+			display.Duration(age), display.Seconds(s.limit(config.ThresholdSnapshotMaxAge)))
+	}
+
+	for _, h := range b.Hazards {
+		s.add(BackupsEndangered, cluster.Warning, "", "%s", h.Text)
+	}
+}
+
+func moveRecords(s *Situation, _ Finding) []display.Step {
+	b, _ := s.Backups.Get() // The finding came from them.
+	step := display.Do("Move the records that endanger the backups:")
+	for _, h := range b.Hazards {
+		for _, file := range h.Backups {
+			check := "snapshot check " + config.ShellQuote(file)
+			command := "etcd-monitor ctl " + check
+			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
+				command = s.ctl(check)
+			}
+			step.Commands = append(step.Commands, command)
+		}
+	}
+	return []display.Step{step}
+}

@@ -1,0 +1,238 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Certificates is about TLS.
+const Certificates Subject = "Certificates"
+
+// The entries on certificates.
+const (
+	CertificateExpired    ID = "certificate_expired"
+	CertificateExpiring   ID = "certificate_expiring"
+	CertificateWrongName  ID = "certificate_wrong_name"
+	CertificateWrongUsage ID = "certificate_wrong_usage"
+	CertificateOtherCA    ID = "certificate_other_ca"
+)
+
+const rejectedCertificates = "tasks#members-reject-certificates"
+
+// whenRejected is what follows if connections fail in their handshake.
+var whenRejected = []ID{
+	Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
+}
+
+var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{
+	{
+		ID: CertificateExpired, Meaning: "A certificate has expired.", Needs: []Source{Handshakes, Log},
+		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: whenRejected, Steps: renew,
+	},
+	{
+		ID: CertificateExpiring, Meaning: "A certificate expires soon.", Needs: []Source{Handshakes}, Traits: DecidesHealth,
+		Thresholds: []string{config.ThresholdCertificateWarning, config.ThresholdCertificateCritical}, Alert: "EtcdCertificateExpiring", Steps: renew,
+	},
+	{
+		ID: CertificateWrongName, Meaning: "The certificate of a member does not name its address.", Needs: []Source{Handshakes, Log},
+		Runbook: rejectedCertificates, Explains: whenRejected,
+		Steps: fixed("Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
+			"There, this shows what it names:", "openssl x509 -noout -subject -ext subjectAltName -in FILE"),
+	},
+	{
+		ID: CertificateWrongUsage, Meaning: "The certificate of a member does not allow both server and client authentication.",
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
+		Steps: fixed("Issue that certificate again, for both server and client authentication. This shows what it allows:",
+			"openssl x509 -noout -ext extendedKeyUsage -in FILE"),
+	},
+	{
+		ID: CertificateOtherCA, Meaning: "The certificate of a member is from another CA than that of its peers, or than ours.",
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
+		Steps: fixed("Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts, and that of our --cacert. If only ours differs, "+
+			"correct --cacert. A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
+			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
+	},
+}}
+
+// Mismatch reports whether the finding is about a certificate that does not fit, apart from its dates.
+func (f Finding) Mismatch() bool {
+	return f.ID.Check().Subject == Certificates && !f.ID.Has(DecidesHealth)
+}
+
+func findExpiry(s *search) {
+	soonest := slices.SortedStableFunc(slices.Values(s.Certificates), func(x, y cluster.Certificate) int { return x.NotAfter.Compare(y.NotAfter) })
+	for _, c := range soonest {
+		left, where := c.NotAfter.Sub(s.Now), cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
+		const expiring = "The certificate %s of %s expires in %s."
+		switch {
+		case left <= 0:
+			s.add(CertificateExpired, cluster.Critical, "", "The certificate %s of %s expired %s ago.", c.Subject, where, display.Duration(-left))
+		case left.Seconds() < s.limit(config.ThresholdCertificateCritical):
+			s.add(CertificateExpiring, cluster.Critical, "", expiring, c.Subject, where, display.Duration(left))
+		case left.Seconds() < s.limit(config.ThresholdCertificateWarning):
+			s.add(CertificateExpiring, cluster.Warning, "", expiring, c.Subject, where, display.Duration(left))
+		}
+	}
+}
+
+// findMismatches always judges the certificates of peers, because open connections can hide their
+// faults. Those of servers count only if something fails: clients may use other names.
+func findMismatches(s *search) {
+	troubled := slices.ContainsFunc(s.found, func(f Finding) bool { return f.ID.Has(Connection) })
+
+	// If the members turn us away before they list their peer URLs, those are only guessed from our
+	// endpoints, and no certificate needs to name them.
+	turnedAway := func(f cluster.EndpointFailure) bool { return !f.Failure.Reason.Down() }
+	guessed := len(s.Verdict.List) == 0 && slices.ContainsFunc(s.Verdict.Failed, turnedAway)
+
+	var ofPeers []cluster.Certificate
+	for _, c := range s.Certificates {
+		peer := c.Kind == "peer" && !c.SelfSigned // With --peer-auto-tls, members check nothing.
+		server := c.Kind == "server" && troubled
+		if !peer && !server {
+			continue
+		}
+
+		if c.MissingName != "" && (server || !guessed) {
+			addMismatch(s, CertificateWrongName, c, fmt.Sprintf("does not name %s. It names %s.", c.MissingName, c.Names))
+		}
+		if c.NotForServers {
+			addMismatch(s, CertificateWrongUsage, c, "does not allow server authentication.")
+		}
+		if peer && c.NotForClients {
+			addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
+		}
+		if server && c.Foreign {
+			addMismatch(s, CertificateOtherCA, c, notOurCA(c, s.Certificates))
+		}
+		if peer {
+			ofPeers = append(ofPeers, c)
+		}
+	}
+	findOddIssuers(s, ofPeers)
+}
+
+// addMismatch names no member, because a certificate that its peers reject can cut off either side.
+func addMismatch(s *search, id ID, c cluster.Certificate, what string) {
+	s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
+}
+
+// notOurCA describes a certificate that none of our CAs has issued.
+func notOurCA(c cluster.Certificate, all []cluster.Certificate) string {
+	issuer := authority(c.Issuer, c.IssuerKeyID)
+	for _, ca := range all {
+		if ca.Kind == "ca" && ca.Subject == c.Issuer {
+			return fmt.Sprintf("was issued by %s, not by %s in %s: these are two CAs with the same name.", issuer, authority(ca.Subject, ca.KeyID), ca.File)
+		}
+	}
+	return "was issued by " + issuer + ", which is not among the CAs that we trust."
+}
+
+// findOddIssuers reports the peers whose CA is not the most common one. Peers may have another CA
+// than clients, so they are compared with each other, not with ours.
+func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
+	if len(ofPeers) == 0 {
+		return
+	}
+
+	votes := func(a cluster.Certificate) (n int) {
+		for _, b := range ofPeers {
+			if sameIssuer(a, b) {
+				n++
+			}
+		}
+		return n
+	}
+	usual := slices.MaxFunc(ofPeers, func(a, b cluster.Certificate) int { return votes(a) - votes(b) })
+
+	for _, c := range ofPeers {
+		if sameIssuer(c, usual) {
+			continue
+		}
+
+		consequence := "each member must trust both"
+		if c.Issuer == usual.Issuer {
+			consequence = "these are two CAs with the same name"
+		}
+		addMismatch(s, CertificateOtherCA, c, fmt.Sprintf("was issued by %s, but that at %s by %s: %s.",
+			authority(c.Issuer, c.IssuerKeyID), cluster.SafeEndpoint(usual.Endpoint), authority(usual.Issuer, usual.IssuerKeyID), consequence))
+	}
+}
+
+func sameIssuer(a, b cluster.Certificate) bool {
+	// A certificate that fails for another reason than its CA is neither trusted nor foreign.
+	if (a.Trusted && (b.Trusted || b.Foreign)) || (b.Trusted && a.Foreign) {
+		return a.Trusted == b.Trusted
+	}
+	return a.Issuer == b.Issuer && (a.IssuerKeyID == b.IssuerKeyID || a.IssuerKeyID == "" || b.IssuerKeyID == "")
+}
+
+func authority(name, keyID string) string {
+	if keyID == "" {
+		return name
+	}
+	return name + " (key ID " + strings.ToUpper(keyID) + ")"
+}
+
+// renew has one step for all certificates, which begins with the one that expires first.
+func renew(s *Situation, f Finding) []display.Step {
+	if f.Source == Log || len(s.Certificates) == 0 {
+		return do("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
+	}
+
+	c := slices.MinFunc(s.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	if c.File != "" {
+		return do("Renew the certificate. The new one is used from the next handshake on:",
+			"openssl x509 -noout -subject -issuer -dates -in "+config.ShellQuote(c.File))
+	}
+	return do("Renew the certificate in the way in which it was issued. Peers may use another one. This shows the one that expires first:",
+		showCertificate(c.Endpoint))
+}
+
+// mendHandshakes suggests what to check if our TLS handshakes fail, once for each reason.
+func mendHandshakes(s *Situation) (steps []display.Step) {
+	done := map[cluster.Reason]bool{}
+	for _, f := range s.Verdict.Failed {
+		r := f.Failure.Reason
+		if !r.TLS() || done[r] {
+			continue
+		}
+		done[r] = true
+
+		own := s.Config.TLS.CertFile
+		switch {
+		case r == cluster.ReasonTLSUnknownCA && s.has(CertificateOtherCA):
+			steps = append(steps, display.Do("Set --cacert to the certificate of the CA that has issued those of the members."))
+		case r == cluster.ReasonTLSUnknownCA && s.Config.TLS.CAFile == "":
+			steps = append(steps, display.Do(r.Help()+" Set --cacert to the certificate of that CA."))
+		case r == cluster.ReasonTLS:
+			steps = append(steps, display.Do(r.Help()+" Check whether the endpoint must begin with http or https, "+
+				"and the certificate that the member presents:", showCertificate(f.Endpoint)))
+		case r != cluster.ReasonTLSClientCertRejected:
+			steps = append(steps, display.Do(r.Help()+" Check the certificate that the member presents:", showCertificate(f.Endpoint)))
+		case own == "":
+			steps = append(steps, display.Do("The members require a client certificate. Set --cert and --key."))
+		default:
+			steps = append(steps, display.Do("The members reject our client certificate. It must be valid, allow client authentication, and be "+
+				"signed by a CA in the file that etcd's --trusted-ca-file names. If other CAs are between the two, append their certificates to ours:",
+				"openssl x509 -noout -subject -issuer -dates -ext extendedKeyUsage -in "+config.ShellQuote(own)))
+		}
+	}
+	return steps
+}
+
+// showCertificate returns a command that prints the certificate of the server at that endpoint.
+func showCertificate(endpoint string) string {
+	host := cluster.SafeEndpoint(endpoint)
+	if _, after, ok := strings.Cut(host, "://"); ok {
+		host = after
+	}
+	return "openssl s_client -connect " + config.ShellQuote(host) + " </dev/null 2>/dev/null | " +
+		"openssl x509 -noout -subject -issuer -dates -ext subjectAltName"
+}

@@ -1,0 +1,104 @@
+package check
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Clients is about what the clients of etcd do and meet.
+const Clients Subject = "Clients"
+
+// The entries on clients.
+const (
+	WatchersSlow     ID = "watchers_slow"
+	MembersIdle      ID = "members_idle"
+	StreamsExhausted ID = "streams_exhausted"
+)
+
+const (
+	// busyMember is the least number of requests a second, or of watchers, whose spread matters.
+	busyMember = 50
+	// idleFraction is the part of the load of the busiest member below which another is idle.
+	idleFraction = 0.05
+)
+
+var clients = subject{name: Clients, detectors: []func(*search){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams)}, checks: []Check{
+	{
+		ID: WatchersSlow, Meaning: "Watchers on a member have been behind for minutes.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
+	},
+	{
+		ID: MembersIdle, Meaning: "Some voting members carry nearly all the load of the clients.", Needs: []Source{MemberMetrics},
+		Limits: fmt.Sprintf("One has at least %d requests a second or watchers, and another less than %.0f %% of that.", busyMember, 100*idleFraction),
+		Steps:  fixed("Clients stay with the member to which they connected: check that they know all endpoints, and restart them to spread the load."),
+	},
+	{
+		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
+		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("It takes 90 %% of %d streams.", StreamLimit), Steps: upgrade,
+	},
+	byRule("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day."),
+	byRule("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
+	byRule("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests fail now."),
+	byRule("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over hours."),
+	byRule("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "Writes of the API server fail."),
+}}
+
+func findSlowWatchers(s *search, m *cluster.Member) {
+	if n := s.SlowWatchers[m.ID]; n >= 1 {
+		s.add(WatchersSlow, cluster.Warning, m.Label,
+			"Watchers on member %s cannot keep up: at least %.0f have been behind for minutes. Their clients act on old data.", m.Label, n)
+	}
+}
+
+func findIdleMembers(s *search) {
+	var most float64
+	for i := range s.Verdict.Members {
+		most = max(most, s.clientLoad(&s.Verdict.Members[i]).Or(0))
+	}
+	if most < busyMember {
+		return
+	}
+
+	var idle []string
+	for i := range s.Verdict.Members {
+		m := &s.Verdict.Members[i]
+		if load, known := s.clientLoad(m).Get(); known && load < idleFraction*most {
+			idle = append(idle, m.Label)
+		}
+	}
+	if len(idle) > 0 {
+		s.add(MembersIdle, cluster.Info, "", "Hardly any client uses %s, so the other members carry all reads and watches.", strings.Join(idle, " or "))
+	}
+}
+
+// clientLoad is the larger of the requests a second and the watchers of a voting member.
+func (e *Evidence) clientLoad(m *cluster.Member) cluster.Opt[float64] {
+	rates, measured := e.Clients[m.ID]
+	if !measured || m.Learner {
+		return cluster.Opt[float64]{}
+	}
+
+	var requests float64
+	for _, r := range rates {
+		requests += r.PerSecond
+	}
+	return cluster.Map(e.Digests[m.ID].Value(cluster.DigestWatchers), func(watchers float64) float64 { return max(requests, watchers) })
+}
+
+// findExhaustedStreams is a suspicion, because a member does not say how its streams are spread
+// over connections.
+func findExhaustedStreams(s *search, m *cluster.Member) {
+	streams, known := s.Digests[m.ID].Value(cluster.DigestWatchStreams).Get()
+	if !known || streams < 0.9*StreamLimit || m.Status == nil {
+		return
+	}
+
+	release, _ := cluster.ParseRelease(m.Status.Version) // One that cannot be parsed has no known bug.
+	if fixed, affected := LimitedStreams.FixedIn(release).Get(); affected {
+		s.add(StreamsExhausted, cluster.Info, m.Label, "Member %s has %.0f watch streams, and etcd %s allows %d on one TLS connection. "+
+			"All clients of its gRPC gateway, such as APISIX, share one. If they use TLS and their requests hang, upgrade to %s or later.",
+			m.Label, streams, release, StreamLimit, fixed)
+	}
+}

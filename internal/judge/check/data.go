@@ -1,0 +1,119 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Data is about whether all members have the data that clients wrote.
+const Data Subject = "Data"
+
+// The entries on data.
+const (
+	DataInconsistent    ID = "data_inconsistent"
+	DataNotCompared     ID = "data_not_compared"
+	RevisionUnconfirmed ID = "revision_unconfirmed"
+	RevisionWentBack    ID = "revision_went_back"
+	MemberDataDiffers   ID = "member_data_differs"
+)
+
+var data = subject{name: Data, detectors: []func(*search){findInconsistency, findLowerRevision, eachMember(findOtherData)}, checks: []Check{
+	{
+		ID: DataInconsistent, Meaning: "Members have different hashes at the same revision.", Needs: []Source{ClientAPI, Log},
+		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: findTheMinority,
+	},
+	{
+		ID: DataNotCompared, Meaning: "A comparison of the data that was asked for is incomplete.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth, Runbook: "EtcdDataInconsistent",
+		Steps: fixed("Repeat the comparison when all members answer. If authentication is enabled, it needs the role root."),
+	},
+	{
+		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had, and did not answer again.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixed(compareRevisions, showRevisions),
+		AlertDiffers: "The alert waits until the lower revision is confirmed, because it pages.",
+	},
+	{
+		ID: RevisionWentBack, Meaning: "The revision of the whole cluster fell, as after a restore.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: lastsAnHour, Steps: restartWatchers,
+	},
+	{
+		ID: MemberDataDiffers, Meaning: "The revision of a member contradicts that of the others.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Consistency, Alert: "EtcdMemberDataDiffers", Limits: lastsAnHour,
+		Explains: []ID{DataInconsistent}, Steps: replaceTheOddMember,
+	},
+	byRule("keys_fell", "EtcdKeysFell", "The number of keys fell sharply."),
+}}
+
+var lastsAnHour = "It is reported for " + display.Duration(cluster.FindingLasts) + " after it was last confirmed."
+
+const (
+	compareRevisions = "Compare the revisions of the members. At the same applied index they must be equal:"
+	showRevisions    = `etcdctl endpoint status --cluster -w fields | grep -E '"(Endpoint|Revision|RaftAppliedIndex)"'`
+)
+
+func findInconsistency(s *search) {
+	if cluster.IsTrue(s.Diverged) {
+		s.add(DataInconsistent, cluster.Critical, "", "Members hold different data at the same revision.")
+	}
+}
+
+// NotCompared is the finding for a comparison that the user has asked for, and that failed. A script
+// would otherwise take a healthy cluster for one with equal data.
+func NotCompared(failure string) Finding {
+	return Finding{
+		ID: DataNotCompared, Severity: cluster.SeverityUnknown, Figures: []string{failure},
+		Text: "It is not known whether all members have the same data: the comparison is incomplete.",
+	}
+}
+
+func findLowerRevision(s *search) {
+	if s.Mark.Unconfirmed() {
+		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, which the cluster had reached before, "+
+			"and did not answer again. Data may have been lost.", s.Mark.Revision)
+	}
+
+	if back, found := s.Mark.At(s.Now).Finding(0); found {
+		f := s.add(RevisionWentBack, cluster.Critical, "", "%s. Clients that were watching miss changes until they are restarted.", back.Describe(""))
+		f.Since = back.First
+	}
+}
+
+func findOtherData(s *search, m *cluster.Member) {
+	if other, found := s.Mark.At(s.Now).Finding(m.ID); found && m.ID != 0 {
+		s.add(MemberDataDiffers, cluster.Critical, m.Label, "%s.", other.Describe(m.Label)).Since = other.First
+	}
+}
+
+// findTheMinority leaves the choice to ctl repair corrupt, which compares the hashes itself, so that
+// no step has to guess which member is corrupt.
+func findTheMinority(s *Situation, _ Finding) []display.Step {
+	if s.alarm(cluster.Corrupt) {
+		return do("Do not disarm the alarm with etcdctl, and do not rely on the member that it names. This command compares the members' data. "+
+			"It prints how to replace a member that differs from the majority, and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))
+	}
+	return do("Find the member whose data differ from those of the majority. This command prints how to replace it; a restart does not repair it:",
+		s.ctl("repair corrupt"))
+}
+
+// alarm reports whether an alarm of that type is active, whichever member it names.
+func (s *Situation) alarm(kind string) bool {
+	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.ID == AlarmActive && f.Detail == kind && !f.over() })
+}
+
+func restartWatchers(*Situation, Finding) []display.Step {
+	return []display.Step{
+		display.Do("Check that all members have the lower revision, and find out who restored the cluster or why its data was lost:", showRevisions),
+		display.Do("If this is the data that you want, restart every client that watches or caches keys. " +
+			"For Kubernetes, these are the API servers, then the controllers and kubelets."),
+	}
+}
+
+func replaceTheOddMember(s *Situation, f Finding) []display.Step {
+	return []display.Step{
+		display.Do(compareRevisions, showRevisions),
+		display.Do("Keep clients away from "+f.Member+"; a restart does not repair it. "+
+			"This command checks it against the majority, and prints how to replace it:", s.ctl("repair corrupt")),
+	}
+}

@@ -1,0 +1,43 @@
+package check
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+func TestDefectsBeginAndEnd(t *testing.T) {
+	for _, c := range []struct {
+		text             string
+		affected, spared []cluster.Release
+	}{
+		{"lose events", []cluster.Release{{3, 4, 30}, {3, 5, 12}}, []cluster.Release{{3, 4, 31}, {3, 5, 13}, {3, 6, 0}}},
+		{"PrevKv", []cluster.Release{{3, 4, 43}, {3, 5, 29}, {3, 6, 10}}, []cluster.Release{{3, 4, 44}, {3, 5, 30}, {3, 6, 11}, {3, 7, 0}}},
+		{"was paused", []cluster.Release{{3, 4, 20}, {3, 5, 0}}, []cluster.Release{{3, 4, 19}, {3, 4, 42}}},
+	} {
+		i := slices.IndexFunc(Defects, func(d Defect) bool { return strings.Contains(d.Text, c.text) })
+		if i < 0 {
+			t.Fatalf("no defect says %q", c.text)
+		}
+
+		for _, r := range slices.Concat(c.affected, c.spared) {
+			if got, want := Defects[i].FixedIn(r).OK, slices.Contains(c.affected, r); got != want {
+				t.Errorf("%q in %s: %t, want %t", c.text, r, got, want)
+			}
+		}
+	}
+}
+
+// Releases that can damage data while a member is being defragmented are known.
+func TestDefragmentationRisk(t *testing.T) {
+	for version, risky := range map[string]bool{
+		"3.3.27": true, "3.4.3": true, "3.4.37": true, "3.4.38": false, "3.5.5": true, "3.5.22": true, "3.5.23": false,
+		"3.6.4": true, "3.6.5": false, "3.7.0": false, "3.8.0-alpha.0": false, "": true, "unknown": true,
+	} {
+		if why := DefragmentationRisk(version); (why != "") != risky {
+			t.Errorf("%q: %q", version, why)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package check_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+// found is what the checks of a subject must find in a cluster.
+type found struct {
+	name    string
+	cluster Cluster
+	want    string // severity, ID and member of each finding
+}
+
+func expect(t *testing.T, subject check.Subject, rows []found) {
+	t.Helper()
+	for _, r := range rows {
+		var got []string
+		for _, f := range r.cluster.Findings() {
+			if f.ID.Check().Subject == subject {
+				got = append(got, strings.TrimSpace(fmt.Sprint(f.Severity, " ", f.ID, " ", f.Member)))
+			}
+		}
+		if strings.Join(got, ", ") != r.want {
+			t.Errorf("%s: %q, want %q", r.name, got, r.want)
+		}
+	}
+}
+
+type values = map[string]float64
+
+func TestSpace(t *testing.T) {
+	history := func(revision int64, metrics values) Cluster {
+		return Of(Reports(func(s *cluster.Status) { s.Revision = cluster.Known(revision) })).Metrics(1, metrics)
+	}
+	noQuota := func(v *fleet.View) { v.Quotas = map[cluster.ID]cluster.Quota{1: {Bytes: cluster.QuotaOfFlag(-1).V}} }
+
+	expect(t, check.Space, []found{
+		{"large, without a quota", Of(Holds(9 * GiB)).With(noQuota), "warning database_too_large m1"},
+		{"at its quota", Of(Holds(0.97 * GiB)).With(Grows(1, 1<<20)), "critical database_near_quota m1"},
+		{"filled for the first time", Of(Holds(0.1 * GiB)).With(Grows(1, GiB/7200.0)), ""},
+		{"grows slowly", Of(Holds(0.5 * GiB)).With(Grows(1, 1)), ""},
+		{"Kubernetes has just started", Compacted(10 * time.Minute), ""},
+		{"a short history", history(500, values{cluster.DigestCompactRevision: 0}), ""},
+		{"a compacted history", history(50000, values{cluster.DigestCompactRevision: 7}), ""},
+		{"an unknown compact revision", history(50000, nil), ""},
+		{"the history of Kubernetes", ForKubernetes(history(50000, values{cluster.DigestCompactRevision: 0})), ""},
+	})
+}
+
+// syncs are so many fast syncs, and then some of these lengths, in etcd's buckets.
+func syncs(fast int, lengths ...float64) cluster.DigestIncrease {
+	lengths = append(lengths, slices.Repeat([]float64{0.0015}, fast)...)
+	i := cluster.DigestIncrease{Count: uint64(len(lengths))}
+	for b := range 14 {
+		bucket := cluster.DigestBucket{Upper: 0.001 * float64(int(1)<<b)}
+		for _, l := range lengths {
+			if l <= bucket.Upper {
+				bucket.Count++
+			}
+		}
+		i.Buckets = append(i.Buckets, bucket)
+	}
+	return i
+}
+
+func TestSpeed(t *testing.T) {
+	few := func(s cluster.Syncs) Cluster {
+		return Three().With(func(v *fleet.View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
+	}
+	fsyncs := func(i cluster.DigestIncrease) Cluster { return few(cluster.Syncs{Fsyncs: i}) }
+	idle := SlowSyncs(cluster.DigestWALFsync).With(func(v *fleet.View) { v.Disks = nil })
+	const short, long = 1200 * time.Millisecond, 6 * time.Second
+
+	expect(t, check.Speed, []found{
+		{"long after a stall", Three().With(Stalled(cluster.StallDisk, long, 301)), ""},
+		{"after a long pause", Three().With(Stalled(cluster.StallOther, long, 1)), "warning member_stalled m2"},
+		{"after short stalls", Three().With(Stalled(cluster.StallDisk, short, 9, 1)), ""},
+		{"after a short pause", Three().With(Stalled(cluster.StallOther, 2500*time.Millisecond, 1)), ""},
+		{"three stalls in two hours", Three().With(Stalled(cluster.StallDisk, long, 3700, 2000, 1000)), ""},
+
+		{"few slow fsyncs", fsyncs(syncs(1, 0.2, 0.2, 0.2)), "warning wal_fsync_slow m1"},
+		{"few very slow fsyncs", fsyncs(syncs(0, 0.7, 0.7, 0.7)), "critical wal_fsync_slow m1"},
+		{"outliers", fsyncs(syncs(60, 0.2, 0.2, 0.7)), ""},
+		{"fsyncs that may be below the limit", fsyncs(syncs(0, 0.11, 0.11, 0.11, 0.11)), ""},
+		{"slow commits", few(cluster.Syncs{Commits: syncs(0, 0.4, 0.4, 0.4)}), "warning backend_commit_slow m1"},
+		{"an idle disk that was slow", idle, "info disk_was_slow m2"},
+		{"the same with a higher limit", idle.Limit(config.ThresholdWALFsyncWarning, 0.4), ""},
+
+		{"slow reads everywhere", Three().With(ReadsTake(12, 0.37, "m1", "m2")), "warning reads_slow m1"},
+		{"three very slow reads", Three().With(ReadsTake(3, 1.5, "m1")), "warning reads_slow m1"},
+		{"two slow reads", Three().With(ReadsTake(2, 1.5, "m1")), ""},
+		{"reads near the limit", Three().With(ReadsTake(50, 0.15, "m1")), ""},
+	})
+}
+
+func TestAddresses(t *testing.T) {
+	apart := func(n int) Member {
+		return Listed(fmt.Sprintf("http://m%d:2379", n), fmt.Sprintf("http://10.9.0.%d:2380", n))
+	}
+	local := Of(Listed("http://localhost:2379", "http://localhost:2380"))
+	both := func(a *cluster.Answer, l *cluster.ListedMember) {
+		l.ClientURLs = []string{"http://localhost:2379", a.Endpoint}
+	}
+
+	expect(t, check.Peers, []found{
+		{"a network for peers", Of(apart(1), apart(2), apart(3)), ""},
+		{"the same, and a member that has not started", Of(apart(1), Unstarted), ""},
+		{"etcd's defaults, seen from another host", local, "info client_url_local m1"},
+		{"etcd's defaults, seen from its own", local.With(func(v *fleet.View) { v.Configured = []string{"http://127.0.0.1:2379"} }), ""},
+		{"loopback among other addresses", Of(both), ""},
+	})
+}
+
+func TestClients(t *testing.T) {
+	streams := func(version string, n float64) Cluster {
+		return Of(Runs(version)).Metrics(1, values{cluster.DigestWatchStreams: n})
+	}
+
+	expect(t, check.Clients, []found{
+		{"few clients", Watched(20, 0, 0), ""},
+		{"evenly spread clients", Watched(400, 380, 150), ""},
+		{"streams near the limit of 3.4", streams("3.4.19", 240), "info streams_exhausted m1"},
+		{"few streams", streams("3.5.4", 100), ""},
+		{"streams without a limit", streams("3.5.5", 250), ""},
+	})
+}
+
+func TestCertificates(t *testing.T) {
+	type certificate = cluster.Certificate
+	ours := certificate{Kind: "ca", File: "ca.crt", Subject: "CN=ca", KeyID: "01"}
+	foreign := certificate{Kind: "server", Issuer: "CN=ca", Foreign: true}
+	guessed := func(why cluster.Reason) Cluster {
+		o := Observed(Fails(why))
+		o.Remembered = nil
+		return From(o).Presents(certificate{Kind: "peer", MissingName: "alias", Names: "m1"})
+	}
+
+	expect(t, check.Certificates, []found{
+		{"for 300 days", Expires(300 * 24 * time.Hour), ""},
+		{"for 30 hours", Expires(30 * time.Hour), "critical certificate_expiring"},
+		{"for clients only", Three().Presents(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
+		{"not from our CA, and all works", Three().Presents(ours, foreign), ""},
+		{"not from our CA, and it fails", Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(ours, foreign), "warning certificate_other_ca"},
+		{"a CA for peers", Three().Presents(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},
+		{"not yet valid", Three().Presents(certificate{Kind: "peer", Issuer: "CN=ca", IssuerKeyID: "01", Trusted: true}, PeerCertificate("b", "01")), ""},
+		{"automatic", Three().Presents(certificate{Kind: "peer", SelfSigned: true, MissingName: "a", NotForClients: true}), ""},
+
+		// Without a member list, the addresses of peers are guessed from our endpoints, which may be names for clients only.
+		{"members that do not answer", guessed(timeout), "warning certificate_wrong_name"},
+		{"members that reject our certificate", guessed(cluster.ReasonTLSClientCertRejected), ""},
+		{"members that reject our login", guessed(cluster.ReasonAuth), ""},
+	})
+}
+
+// Nobody is told to grant the role root for a comparison that failed for another reason.
+func TestAccessToHashes(t *testing.T) {
+	failed := func(why cluster.Reason) Cluster {
+		return Three().With(func(v *fleet.View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
+	}
+
+	expect(t, check.Access, []found{
+		{"no login", failed(cluster.ReasonAuth), "warning hash_denied"},
+		{"a timeout", failed(timeout), ""},
+		{"another error", failed(cluster.ReasonOther), ""},
+	})
+}

@@ -1,0 +1,122 @@
+package check_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/checks.md")
+
+const introduction = `# Checks
+
+Everything that etcd-monitor can find has an ID, which never changes. It is the same in ` + "`diagnose`, `explain`, `top`" + `, the page, ` +
+	`the API, the operator, the refusals of operations and the label ` + "`code` of `etcd_monitor_cluster_finding`" + `. ` +
+	`[Diagnosis](diagnose.md#findings) says how to read them.
+
+This page is generated from ` + "`internal/judge/check`" + `. The first steps are those for an example with the members m1 to m3; ` +
+	`the program chooses them for the situation that it finds. [Alerts](alerts.md) has the limits of the rules.
+`
+
+var sourceNames = map[check.Source]string{
+	check.ClientAPI: "requests to the members", check.MemberMetrics: "the members' own metrics", check.PeerPorts: "connections to the peer ports",
+	check.Handshakes: "certificates", check.BackupFiles: "the place of the backups", check.Log: "a log", check.Rules: "the alerting rules",
+}
+
+func TestDocument(t *testing.T) {
+	var page strings.Builder
+	page.WriteString(introduction)
+	all := check.All()
+	for len(all) > 0 {
+		n := 1
+		for n < len(all) && all[n].Subject == all[0].Subject {
+			n++
+		}
+		writeSubject(&page, all[:n])
+		all = all[n:]
+	}
+
+	const path = root + "/docs/checks.md"
+	if *update {
+		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if have, err := os.ReadFile(path); err != nil || string(have) != page.String() {
+		t.Errorf("docs/checks.md is outdated: run go test ./internal/judge/check -update (%v)", err)
+	}
+}
+
+func writeSubject(page *strings.Builder, checks []check.Check) {
+	fmt.Fprintf(page, "\n## %s\n", checks[0].Subject)
+	var byRules []string
+	for _, c := range checks {
+		if slices.Equal(c.Needs, []check.Source{check.Rules}) {
+			byRules = append(byRules, fmt.Sprintf("| `%s` | %s | %s |\n", c.ID, c.Meaning, link(c.Alert)))
+		} else {
+			writeEntry(page, c)
+		}
+	}
+
+	if len(byRules) > 0 {
+		fmt.Fprintf(page, "\n### %s: only in the rules\n\n| ID | meaning | alert |\n|---|---|---|\n%s", checks[0].Subject, strings.Join(byRules, ""))
+	}
+}
+
+func writeEntry(page *strings.Builder, c check.Check) {
+	fmt.Fprintf(page, "\n### %s\n\n%s", c.ID, c.Meaning)
+	if c.ID.Has(check.DecidesHealth) {
+		page.WriteString(" It decides the health.")
+	}
+	page.WriteString("\n\n")
+
+	line := func(name string, parts ...string) {
+		if text := strings.TrimSpace(strings.Join(parts, " ")); text != "" {
+			fmt.Fprintf(page, "* %s: %s\n", name, text)
+		}
+	}
+	line("Evidence", strings.Join(each(c.Needs, func(s check.Source) string { return sourceNames[s] }), ", or "))
+	line("Thresholds", display.List(each(c.Thresholds, func(name string) string { return "`" + name + "`" })))
+	line("Limits", c.Limits)
+	line("Explains", strings.Join(each(c.Explains, func(id check.ID) string { return fmt.Sprintf("[%s](#%[1]s)", id) }), ", "))
+	if c.Alert != "" {
+		line("Alert", link(c.Alert)+".", c.AlertDiffers)
+	}
+	if c.Runbook != c.Alert {
+		line("Runbook", link(c.Runbook))
+	}
+	if steps := stepsOfExample(c); len(steps) > 0 {
+		line("First step", steps[0].String())
+	}
+}
+
+func stepsOfExample(c check.Check) []display.Step {
+	for _, e := range checktest.Examples {
+		for _, f := range e.Cluster.Findings() {
+			if e.ID == c.ID && f.ID == c.ID {
+				return f.Steps
+			}
+		}
+	}
+	return check.Advise([]check.Finding{{ID: c.ID, Source: c.Needs[0]}}, check.Situation{})[0].Steps
+}
+
+func link(runbook string) string {
+	name, _, _ := strings.Cut(runbook, "#")
+	return fmt.Sprintf("[%s](%s)", name, strings.TrimPrefix(check.RunbookURL(runbook), docs.URL))
+}
+
+func each[T any](all []T, text func(T) string) (texts []string) {
+	for _, one := range all {
+		texts = append(texts, text(one))
+	}
+	return texts
+}

@@ -1,0 +1,101 @@
+package check
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Finding is one thing that the evidence shows. Its texts contain untrusted remote input.
+type Finding struct {
+	ID       ID               `json:"id"`
+	Severity cluster.Severity `json:"severity"`
+	Source   Source           `json:"source"`
+	// Member is a label. It is empty for the whole cluster, and if the evidence does not identify the member.
+	Member  string   `json:"member,omitempty"`
+	Members []string `json:"members,omitempty"` // in place of Member, if it is about several
+	Text    string   `json:"text"`
+	Figures []string `json:"figures"`        // the measurements, errors or lines that show it
+	Link    string   `json:"link,omitempty"` // to what others have written about it
+
+	// Since is when it began or, if that is not known, when it was first seen.
+	Since time.Time `json:"since,omitzero"`
+	// Ended is when it was last seen. It is zero while it lasts.
+	Ended time.Time `json:"ended,omitzero"`
+
+	// Conclude sets these two.
+	ExplainedBy ID   `json:"explained_by,omitempty"` // empty for a deepest cause
+	Remark      bool `json:"remark"`                 // it bears on no present fault
+
+	// Advise sets these two, except for a Runbook that the detector has set.
+	Steps   []display.Step `json:"steps"`
+	Runbook string         `json:"runbook,omitempty"` // a URL
+
+	// Detail is what the steps of the entry need to know, such as the type of an alarm.
+	Detail string `json:"-"`
+
+	notRunning bool // no process listens, and only its log can say why
+	mayCause   []ID // for a known defect
+}
+
+// decidesHealth reports whether the finding is a reason for the state of the cluster. A log shows
+// what has been, so it never is.
+func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Source != Log }
+
+// over reports whether the finding has ended.
+func (f Finding) over() bool { return !f.Ended.IsZero() }
+
+// About reports whether the finding names that member.
+func (f Finding) About(member string) bool {
+	return f.Member == member || slices.Contains(f.Members, member)
+}
+
+// Sentence returns the text as it stands in a list of findings: with its members if it is about
+// several, marked if it is a symptom, and with its age if it has ended.
+func (f Finding) Sentence(now time.Time) string {
+	text := f.Text
+	if len(f.Members) > 0 {
+		text = strings.Join(f.Members, ", ") + ": " + text
+	}
+	if f.ExplainedBy != "" {
+		text = "As a result: " + text
+	}
+	if f.over() {
+		text = "Last seen " + display.Duration(now.Sub(f.Ended)) + " ago: " + text
+	}
+	return text
+}
+
+// Folded joins the findings that differ only in their member, for a reader who should not have to
+// read one sentence three times.
+func Folded(findings []Finding) []Finding {
+	var folded []Finding
+	likewise := map[int][]string{} // by index in folded
+	for _, f := range findings {
+		i := slices.IndexFunc(folded, f.saysTheSameAs)
+		if i < 0 {
+			folded = append(folded, f)
+			continue
+		}
+		likewise[i] = append(likewise[i], f.Member)
+		folded[i].Figures = slices.Concat(folded[i].Figures, f.Figures)
+	}
+
+	for i, others := range likewise {
+		folded[i].Text += " The same applies to " + display.List(others) + "."
+	}
+	return folded
+}
+
+func (f Finding) saysTheSameAs(other Finding) bool {
+	if f.ID != other.ID || f.Severity != other.Severity || f.over() != other.over() || f.ExplainedBy != other.ExplainedBy {
+		return false
+	}
+
+	// A name as short as "a" is found only by the word before it, which may begin the sentence.
+	without := func(f Finding) string { return strings.Replace(f.Text, "ember "+f.Member, "", 1) }
+	return f.Member != "" && other.Member != "" && f.Member != other.Member && without(f) == without(other)
+}

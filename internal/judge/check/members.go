@@ -1,0 +1,196 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Members is about whether each member does its part.
+const Members Subject = "Members"
+
+// The entries on members.
+const (
+	MemberUnstarted    ID = "member_unstarted"
+	MemberDown         ID = "member_down"
+	PartitionSuspected ID = "partition_suspected"
+	MemberUnknown      ID = "member_unknown"
+	MemberUnconfirmed  ID = "member_unconfirmed"
+	Learner            ID = "learner"
+)
+
+// withoutAVote is what follows if a voting member does not take part.
+var withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
+
+var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
+	{
+		ID: MemberUnstarted, Meaning: "A member was added and has never started.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdMemberUnstarted",
+		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
+	},
+	{
+		ID: MemberDown, Meaning: "A member that has answered before, or has a configured endpoint, does not answer.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdMemberDown",
+		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}), Steps: findOutWhyItIsDown,
+	},
+	{
+		ID: PartitionSuspected, Meaning: "A member answers, but does not take part in the quorum.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Connection, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
+		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}),
+		Steps: fixed("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
+			showStatus),
+	},
+	{
+		ID: MemberUnknown, Meaning: "A member was never reached, or rejects our requests.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Outage | Connection, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
+	},
+	{
+		ID: MemberUnconfirmed, Meaning: "A member answers and has a leader, but serves no linearizable read.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Connection, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
+		Steps: fixed("Check which leader the member follows:", showStatus),
+	},
+	{
+		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},
+		Limits: fmt.Sprintf("It has caught up if it is at most %d raft entries behind.", cluster.CaughtUp), Steps: promoteIfCaughtUp,
+	},
+	byRule("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
+	byRule("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
+	byRule("revision_lag", "EtcdRevisionLag", "A member is falling behind the others."),
+	byRule("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
+}}
+
+func findMemberState(s *search, m *cluster.Member) {
+	hasQuorum := cluster.IsTrue(s.Verdict.HasQuorum)
+	switch {
+	case !m.Started:
+		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started.", m.Label).Figures = s.peerPortFigures(m)
+	case cluster.IsFalse(m.Up):
+		addDown(s, m)
+	case cluster.IsTrue(m.Partition) && !hasQuorum: // No read shows which of the two it is.
+		s.add(PartitionSuspected, cluster.Warning, m.Label,
+			"Member %s answers, but appears to be cut off from its peers, unless their disks stand still.", m.Label)
+	case cluster.IsTrue(m.Partition):
+		s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s answers, but appears to be cut off from its peers.", m.Label)
+	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
+		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
+			"It is not known whether member %s is up: it was never reached, or it rejects our requests.", m.Label)
+		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
+	case m.Learner || !hasQuorum: // It cannot serve linearizable reads, or the quorum is the reason.
+	case !m.Confirmed.OK:
+		s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
+			"Member %s answers, but it is not known whether it can serve linearizable reads.", m.Label)
+	case cluster.IsFalse(m.Confirmed):
+		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s answers, but cannot serve linearizable reads.", m.Label)
+	}
+}
+
+// addDown says what the failed connections show about the process of a member that is down.
+func addDown(s *search, m *cluster.Member) {
+	failed := s.failedAt(m)
+	refused, peerPortOpen := allFailWith(failed, cluster.ReasonRefused), s.peerPortOpen(m)
+
+	why := ""
+	switch {
+	case refused && peerPortOpen:
+		why = " Nothing listens at its client URL, although its peer port is open."
+	case refused:
+		why = " Nothing listens at its address."
+	case peerPortOpen:
+		why = " Its peer port is open, so its process hangs, is still starting, or is cut off from its clients."
+	case allFailWith(failed, cluster.ReasonTimeout):
+		why = " Its process hangs, or its host or the network is down."
+	}
+
+	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, why)
+	f.notRunning = refused && !peerPortOpen
+	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
+		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
+	}
+}
+
+// failedAt returns the endpoints of the member that failed.
+func (e *Evidence) failedAt(m *cluster.Member) []cluster.EndpointFailure {
+	return slices.DeleteFunc(slices.Clone(e.Verdict.Failed), func(f cluster.EndpointFailure) bool { return f.Member != m.Label })
+}
+
+func findLearner(s *search, m *cluster.Member) {
+	if m.Learner && cluster.IsTrue(m.Up) && cluster.IsTrue(s.Verdict.HasQuorum) {
+		s.add(Learner, cluster.Info, m.Label, "Member %s is a learner. It does not vote, its clients cannot write, "+
+			"and by default etcd accepts no further learner until it is promoted or removed.", m.Label)
+	}
+}
+
+// findOutWhyItIsDown has one step for all members that are down, and none if the reason is known.
+func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
+	down := slices.DeleteFunc(s.membersWith(MemberDown), s.logShowsWhy)
+	switch {
+	case !slices.Contains(down, f.Member):
+		return nil
+	case s.has(Unreachable):
+		return findOutWhatIsDown(s, f)
+	}
+
+	text := "While " + down[0] + " is down and not removed, etcd may refuse new members. On its host"
+	if len(down) > 1 {
+		text = "While members are down and not removed, etcd may refuse new members. On the hosts of " + display.List(down)
+	}
+	return do(text+", check whether the process has stopped, and why:", "systemctl status etcd", explainLastLines, "df -h")
+}
+
+// startOrRemove says what a member that has never started costs, which depends on its role.
+func startOrRemove(s *Situation, f Finding) []display.Step {
+	m := s.member(f.Member)
+	if m == nil {
+		return nil
+	}
+
+	remove := "etcdctl member remove " + m.ID.String()
+	switch {
+	case m.Learner:
+		return do("Start the learner "+m.Label+". It has no vote, but no other learner can be added beside it. If you do not need it, remove it:", remove)
+	case cluster.IsFalse(s.Verdict.HasQuorum):
+		return do("Start " + m.Label + " with the settings that `member add` printed: it counts towards the quorum, and cannot be removed without one. " +
+			"If that is impossible, follow the runbook EtcdQuorumLost.")
+	}
+	return do("Start "+m.Label+". Until then, it counts towards the quorum without contributing to it. If you do not need it, remove it:", remove)
+}
+
+// reachAllMembers suggests to mend TLS, and to configure an endpoint for each member. A missing answer
+// proves nothing at an address that is not configured, as it may be in another network.
+func reachAllMembers(s *Situation, _ Finding) []display.Step {
+	steps := mendHandshakes(s)
+	if len(s.Configured) >= len(s.Verdict.List) {
+		return steps
+	}
+	return append(steps, display.Do("A member that was never reached may be down, or advertise an address that does not work from here. "+
+		"Pass one endpoint for each of these members:", showMembers))
+}
+
+func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
+	m := s.member(f.Member)
+	if m == nil {
+		return nil
+	}
+
+	critical := func(f Finding) bool { return f.Severity == cluster.Critical && !f.Remark }
+	promote := s.ctl("member promote " + config.ShellQuote(m.ID.String()))
+	switch lag, known := m.Lag.Get(); {
+	case slices.ContainsFunc(s.findings, critical):
+		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
+	case !known:
+		return do("It is not known how far it is behind. This promotes it if it has caught up:", promote)
+	case lag > cluster.CaughtUp:
+		return do(fmt.Sprintf("It is %d entries behind. If that does not shrink:", lag), showRunbook+"EtcdLearnerStuck")
+	}
+	return do("It has caught up. Unless it is meant to stay a learner:", promote)
+}
+
+// logShowsWhy reports whether the log of a member shows why it does not run.
+func (s *Situation) logShowsWhy(member string) bool {
+	return slices.ContainsFunc(s.findings, func(f Finding) bool {
+		return f.Source == Log && f.Member == member && f.Severity == cluster.Critical && !f.over()
+	})
+}

@@ -1,0 +1,29 @@
+package check
+
+// Monitoring is about etcd-monitor itself, its benchmarks and remedies, and the way to Prometheus.
+const Monitoring Subject = "Monitoring"
+
+var monitoring = subject{name: Monitoring, checks: []Check{
+	byRule("monitor_down", "EtcdMonitorDown", "An exporter does not respond."),
+	byRule("monitor_never_up", "EtcdMonitorNeverUp", "Prometheus has never reached an exporter."),
+	byRule("target_never_up", "EtcdServerTargetNeverUp", "Prometheus has never reached a member."),
+	byRule("cluster_not_observed", "EtcdClusterNoLongerObserved", "A cluster is no longer monitored."),
+	byRule("labels_replaced", "EtcdMonitorLabelsReplaced", "Prometheus replaces the label that tells the clusters of an exporter apart."),
+	byRule("metrics_missing", "EtcdMetricsMissing", "Metrics of the exporter are missing, so some alerts cannot fire."),
+	byRule("server_metrics_missing", "EtcdServerMetricsMissing", "Metrics of the members are missing, so some alerts cannot fire."),
+	byRule("apiserver_metrics_missing", "EtcdAPIServerMetricsMissing", "Metrics of the API server are missing, so some alerts cannot fire."),
+	byRule("config_rejected", "EtcdMonitorConfigRejected", "An exporter has rejected its new configuration."),
+	byRule("collector_failed", "EtcdMonitorScrapeErrors", "A collector fails."),
+	byRule("digest_failed", "EtcdMonitorScrapeErrors", "The exporter cannot read the metrics of a member."),
+	byRule("scrape_slow", "EtcdMonitorScrapeSlow", "Checking a cluster takes long."),
+	byRule("storage_failing", "EtcdMonitorStorageFailing", "An exporter cannot write its history."),
+	byRule("storage_dropping", "EtcdMonitorStorageDropping", "An exporter is losing history."),
+	byRule("storage_nearly_full", "EtcdMonitorStorageNearlyFull", "The disk with the history is nearly full."),
+	byRule("benchmark_slo_violated", "EtcdBenchmarkSLOViolated", "A benchmark has missed its objective."),
+	byRule("benchmark_stale", "EtcdBenchmarkStale", "A benchmark has stopped running."),
+	byRule("benchmark_push_failing", "EtcdBenchmarkPushFailing", "The Pushgateway rejects the results of a benchmark."),
+	byRule("remedy_proposed", "EtcdRemedyProposed", "A policy proposes a remedy."),
+	byRule("remedy_failed", "EtcdRemedyFailed", "A remedy has failed."),
+	byRule("lock_left_behind", "EtcdLockLeftBehind", "An operation has held the lock for too long."),
+	byRule("watchdog", "EtcdMonitorWatchdog", "Alerts are delivered. This one always fires."),
+}}

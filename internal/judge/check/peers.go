@@ -1,0 +1,199 @@
+package check
+
+import (
+	"cmp"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Peers is about the addresses of the members, and the network between them.
+const Peers Subject = "Peers"
+
+// The entries on peers.
+const (
+	PeerPortClosed ID = "peer_port_closed"
+	PeerURLLocal   ID = "peer_url_local"
+	PeerURLOdd     ID = "peer_url_odd"
+	ClientURLLocal ID = "client_url_local"
+)
+
+const newAddress = "tasks#a-member-has-a-new-address"
+
+var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
+	{
+		ID: PeerPortClosed, Meaning: "No connection can be made to the peer URL of a member that is not down.", Needs: []Source{PeerPorts},
+		Limits:   "A firewall often keeps clients from all peer ports, so a member counts only if it is in trouble, or if the port of another is open.",
+		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork}, Runbook: newAddress, Steps: openPeerPort,
+	},
+	{
+		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL leads to its own host only.", Needs: []Source{ClientAPI},
+		Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+	},
+	{
+		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on another host than its client URLs.", Needs: []Source{ClientAPI},
+		Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+	},
+	{
+		ID: ClientURLLocal, Meaning: "A member that we reach over the network advertises only addresses of each client's own host.",
+		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that they reach."),
+	},
+	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
+	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader sends heartbeats late."),
+	byRule("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
+}}
+
+// peerPortOpen reports whether one of the member's peer URLs accepts our connections.
+func (e *Evidence) peerPortOpen(m *cluster.Member) bool {
+	return slices.ContainsFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID && p.Failure == nil })
+}
+
+// closedPeerPort returns a peer port of a member at which all of them fail.
+func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
+	i := slices.IndexFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID })
+	if i < 0 || e.peerPortOpen(m) {
+		return cluster.PeerPort{}, false
+	}
+	return e.PeerPorts[i], true
+}
+
+// peerPortFigures says what our connections to the peer URLs of a member have met.
+func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
+	for _, p := range e.PeerPorts {
+		if p.Member != m.ID {
+			continue
+		}
+
+		state := "accepts connections"
+		if p.Failure != nil {
+			state = p.Failure.Reason.Short()
+		}
+		figures = append(figures, cluster.SafeEndpoint(p.URL)+", its peer URL: "+state)
+	}
+	return figures
+}
+
+var whyClosed = map[cluster.Reason]string{
+	cluster.ReasonRefused:     "nothing listens at its peer URL",
+	cluster.ReasonUnreachable: "there is no route to its peer URL",
+	cluster.ReasonDNS:         "the host name does not resolve in its peer URL",
+}
+
+// findClosedPeerPort leaves out members that are down, whose finding has the state of the port.
+func findClosedPeerPort(s *search, m *cluster.Member) {
+	port, closed := s.closedPeerPort(m)
+	if !closed || m.Started && !cluster.IsTrue(m.Up) {
+		return
+	}
+
+	othersOpen, othersClosed := false, false
+	for i := range s.Verdict.Members {
+		if other := &s.Verdict.Members[i]; other != m && cluster.IsTrue(other.Up) {
+			theirs, closed := s.closedPeerPort(other)
+			othersClosed = othersClosed || closed && theirs.Failure.Reason == port.Failure.Reason
+			othersOpen = othersOpen || s.peerPortOpen(other)
+		}
+	}
+	if !othersOpen && (othersClosed || !m.Troubled()) {
+		return
+	}
+
+	state := "answers clients, but"
+	if !m.Started {
+		state = "has never started, and"
+	}
+	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
+		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing answers at its peer URL"), cluster.SafeEndpoint(port.URL))
+	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
+}
+
+func findLocalURLs(s *search, m *cluster.Member) {
+	listed := cluster.Listed(s.Verdict.List, m.ID)
+	if len(listed.ClientURLs) == 0 {
+		return
+	}
+
+	remote := len(s.Configured) > 0 && !slices.ContainsFunc(s.Configured, isLocal)
+	switch {
+	case allLocal(listed.ClientURLs) && remote:
+		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which leads each client to its own host. Clients that take "+
+			"their endpoints from the member list, as Patroni and Milvus do, then fail or call it unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
+	case allLocal(listed.PeerURLs) && !allLocal(listed.ClientURLs):
+		s.add(PeerURLLocal, cluster.Info, m.Label, "Member %s has the peer URL %s, which leads nowhere from other machines, so no member can join "+
+			"from there, and adding a voting one costs the quorum. New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
+	}
+}
+
+// findOddPeerURL finds a member that has moved. It publishes new client URLs by itself, but keeps its
+// peer URL. It goes on working over the connections that it opens, until it needs a snapshot, for
+// which the leader must connect to it.
+func findOddPeerURL(s *search) {
+	var odd []cluster.ListedMember
+	usual := false
+	for _, m := range s.Verdict.List {
+		switch {
+		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // It has not started, which is no evidence either way.
+		case hasOneHost(m):
+			usual = true
+		case !slices.ContainsFunc(m.ClientURLs, isLocal) && !allLocal(m.PeerURLs):
+			odd = append(odd, m)
+		}
+	}
+
+	if len(odd) == 1 && usual {
+		label := s.Verdict.LabelOf(odd[0].ID)
+		s.add(PeerURLOdd, cluster.Info, label, "Member %s has the peer URL %s and serves clients at %s, and is the only one whose two addresses differ. "+
+			"If it has moved, the others cannot connect to it, and it will not catch up once it falls behind.",
+			label, cluster.SafeEndpoint(odd[0].PeerURLs[0]), cluster.SafeEndpoint(odd[0].ClientURLs[0]))
+	}
+}
+
+// hasOneHost reports whether a member serves its clients and its peers at the same host.
+func hasOneHost(m cluster.ListedMember) bool {
+	return slices.ContainsFunc(m.ClientURLs, func(client string) bool {
+		return slices.ContainsFunc(m.PeerURLs, func(peer string) bool { return hostOf(peer) == hostOf(client) })
+	})
+}
+
+func hostOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return address
+	}
+	return u.Hostname()
+}
+
+// isLocal reports whether an address leads each program to its own host.
+func isLocal(address string) bool {
+	host := hostOf(address)
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified() || strings.HasPrefix(address, "unix")
+}
+
+func allLocal(addresses []string) bool {
+	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !isLocal(a) })
+}
+
+func openPeerPort(s *Situation, f Finding) []display.Step {
+	m := s.member(f.Member)
+	switch reason := cluster.Reason(f.Detail); {
+	case reason == cluster.ReasonDNS:
+		return do("Make that name resolve on the hosts of all members. If it is wrong, correct the peer URL in the member list.")
+	case reason != cluster.ReasonRefused:
+		return do(onHost(f.Member)+", check that it has this address, and that no firewall there or on the way blocks the peer port:",
+			"ip -brief address", "nft list ruleset")
+	case m != nil && !m.Started:
+		return do(onHost(f.Member)+", check whether etcd runs, and whether --listen-peer-urls has this address:", "systemctl status etcd", explainLastLines)
+	}
+	return do(onHost(f.Member)+", compare the addresses at which etcd listens with its peer URL:", "ss -ltnp")
+}
+
+func updatePeerURL(s *Situation, f Finding) []display.Step {
+	return do("Let it listen at an address that the others can reach (--listen-peer-urls), then put that into the member list:",
+		s.ctl("member update "+config.ShellQuote(f.Member)+" --peer-urls=URL"))
+}

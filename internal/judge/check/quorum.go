@@ -1,0 +1,293 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Quorum is about whether the cluster as a whole works.
+const Quorum Subject = "Quorum"
+
+// The entries on the quorum.
+const (
+	NotObserved       ID = "not_observed"
+	SplitBrain        ID = "split_brain"
+	ClusterIDMismatch ID = "cluster_id_mismatch"
+	NotEtcd           ID = "not_etcd"
+	Unreachable       ID = "unreachable"
+	QuorumUnknown     ID = "quorum_unknown"
+	QuorumLost        ID = "quorum_lost"
+	EndpointNotMember ID = "endpoint_not_member"
+	MembersUnknown    ID = "members_unknown"
+	ToleranceUnknown  ID = "tolerance_unknown"
+	NoFaultTolerance  ID = "no_fault_tolerance"
+	TooFewMembers     ID = "too_few_members"
+	StrayEndpoint     ID = "stray_endpoint"
+	EvenVoters        ID = "even_voters"
+)
+
+var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
+	{
+		ID: NotObserved, Meaning: "The first round of requests has not ended.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Steps: fixed("Wait a few seconds."),
+	},
+	{
+		ID: SplitBrain, Meaning: "Two leaders serve linearizable reads at the same time.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Consistency, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
+		Steps: fixed("Stop all writes to both halves, then check which leader each member follows:", showStatus),
+	},
+	{
+		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
+		Traits: DecidesHealth | Consistency, Alert: "EtcdClusterIDMismatch",
+		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown},
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			return do("Find the member that was started as a new cluster, or restored alone. This prints the ClusterID of each endpoint:",
+				s.ctl("endpoint status -w fields"))
+		},
+	},
+	{
+		ID: NotEtcd, Meaning: "The server only imitates etcd, as kine does.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Runbook: "platforms#k3s-and-rke2", Steps: fixed("Monitor the database behind that server instead."),
+	},
+	{
+		ID: Unreachable, Meaning: "No endpoint answers.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection,
+		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
+		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: findOutWhatIsDown,
+	},
+	{
+		ID: QuorumUnknown, Meaning: "The answers prove neither that there is a quorum nor that it is lost.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Outage | Connection, Runbook: "EtcdMonitorScrapeErrors", Steps: findOutAboutQuorum,
+	},
+	{
+		ID: QuorumLost, Meaning: "Members answer, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdQuorumLost",
+		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
+	},
+	{
+		ID: EndpointNotMember, Meaning: "A configured endpoint of a cluster of one or two belongs to no member, and does not answer.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addOrForget,
+	},
+	{
+		ID: MembersUnknown, Meaning: "There is a quorum, but no member returns the member list.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Steps: fixed("Check that the endpoints lead to the members themselves, and that our user may read this list:", showMembers),
+	},
+	{
+		ID: ToleranceUnknown, Meaning: "There is a quorum, but the state of some voting members is unknown.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth, Steps: reachAllMembers,
+	},
+	{
+		ID: NoFaultTolerance, Meaning: "The quorum is lost if one more member fails.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
+		AlertDiffers: "The alert leaves out clusters of two, for which it would never end.",
+	},
+	{
+		ID: TooFewMembers, Meaning: "Fewer voting members answer than the configuration requires.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
+	},
+	{
+		ID: StrayEndpoint, Meaning: "A configured endpoint of a larger cluster belongs to no member, and does not answer.",
+		Needs: []Source{ClientAPI}, Alert: "EtcdMemberDown", Kinds: []string{"endpoint_down"}, Steps: addOrForget,
+	},
+	{
+		ID: EvenVoters, Meaning: "The number of voting members is even.", Needs: []Source{ClientAPI},
+		Steps: fixed("Run three or five."),
+	},
+	byRule("leader_flapping", "EtcdLeaderFlapping", "The leader keeps changing."),
+	byRule("exporters_disagree", "EtcdNetworkPartition", "Two exporters disagree on whether there is a quorum."),
+}}
+
+const (
+	showStatus  = "etcdctl endpoint status -w table"
+	showMembers = "etcdctl member list -w table"
+)
+
+func findSplit(s *search) {
+	v := &s.Verdict
+	if cluster.IsTrue(v.SplitBrain.Leaders) {
+		s.add(SplitBrain, cluster.Critical, "",
+			"Two leaders are serving at the same time: the cluster has split in two, and the data of the halves is diverging.")
+	}
+	if cluster.IsTrue(v.SplitBrain.ClusterID) {
+		s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
+	}
+}
+
+func findQuorum(s *search) {
+	switch v := &s.Verdict; {
+	case v.Start.IsZero():
+		s.add(NotObserved, cluster.SeverityUnknown, "", "The cluster has not been checked yet.")
+	case !v.Up && v.Imitated():
+		s.add(NotEtcd, cluster.SeverityUnknown, "", "The server answers, but it only imitates etcd, so its health cannot be judged.")
+	case !v.Up && v.QuorumUnknown != cluster.UnknownDeadlineTooShort:
+		f := s.add(Unreachable, cluster.Critical, "", "%s", whyUnreachable(v.Failed))
+		f.Figures, f.notRunning = failures(v.Failed), allFailWith(v.Failed, cluster.ReasonRefused)
+	case !v.HasQuorum.OK:
+		s.add(QuorumUnknown, cluster.SeverityUnknown, "",
+			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
+	case cluster.IsFalse(v.HasQuorum):
+		s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
+	}
+}
+
+// whyUnreachable names the reason if it is the same certificate error everywhere.
+func whyUnreachable(failed []cluster.EndpointFailure) string {
+	if len(failed) == 0 {
+		return "No endpoint answers."
+	}
+
+	switch reason := failed[0].Failure.Reason; {
+	case !reason.TLS() || !allFailWith(failed, reason):
+		return "No endpoint answers."
+	case reason == cluster.ReasonTLSExpired:
+		return "The certificates of the members have expired or are not valid yet: no client that checks them can connect."
+	default:
+		return "No TLS connection can be made. " + reason.Help()
+	}
+}
+
+func allFailWith(failed []cluster.EndpointFailure, reason cluster.Reason) bool {
+	return len(failed) > 0 && !slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason != reason })
+}
+
+// failures describes the first few endpoints that failed. The same URL may be both configured and advertised.
+func failures(failed []cluster.EndpointFailure) (figures []string) {
+	const shown = 3
+	for _, f := range failed {
+		figure := cluster.SafeEndpoint(f.Endpoint) + ": " + f.Failure.Reason.Short()
+		if len(figures) < shown && !slices.Contains(figures, figure) {
+			figures = append(figures, figure)
+		}
+	}
+	return figures
+}
+
+var whyQuorumUnknown = map[cluster.Unknown]string{
+	cluster.UnknownNoAnswer:          "no member answers",
+	cluster.UnknownAuth:              "the members reject our requests because the login is missing or wrong, or lacks a permission",
+	cluster.UnknownTLS:               "the TLS handshake fails",
+	cluster.UnknownLearnerOnly:       "only learners answer",
+	cluster.UnknownProxy:             "only a proxy answers",
+	cluster.UnknownNoMemberList:      "no member returned the member list",
+	cluster.UnknownUnconfigured:      "some voting members are not reachable through any endpoint",
+	cluster.UnknownDeadlineTooShort:  "the timeout left less than two seconds for a read",
+	cluster.UnknownInconclusiveReads: "reads fail, but not in a way that proves the quorum lost",
+}
+
+// findStrayEndpoints lets them decide the health only if the cluster cannot lose a member. A larger
+// one works as well with an outdated address in our configuration.
+func findStrayEndpoints(s *search) {
+	stray := display.List(s.Verdict.StrayEndpoints())
+	switch voters, known := s.Verdict.Voters.Get(); {
+	case stray == "":
+	case known && voters < 3:
+		s.add(EndpointNotMember, cluster.Warning, "", "The cluster has only %s. Nothing answers at %s, and no member is missing: "+
+			"a member that should be there never joined, or was removed.", display.Count(voters, "voting member"), stray)
+	default:
+		s.add(StrayEndpoint, cluster.Info, "", "Nothing answers at %s, and no member is missing. "+
+			"Either the address is out of date, or a member that should be there never joined, or was removed.", stray)
+	}
+}
+
+// findTolerance checks how many more members the cluster can lose, if it has a quorum.
+func findTolerance(s *search) {
+	v := &s.Verdict
+	if !cluster.IsTrue(v.HasQuorum) {
+		return
+	}
+
+	voters, votersKnown := v.Voters.Get()
+	tolerance, toleranceKnown := v.FailureTolerance.Get()
+	up, upKnown := v.VotersUp.Get()
+	required := int(s.limit(config.ThresholdMinAvailableNodes))
+	switch {
+	case !votersKnown:
+		s.add(MembersUnknown, cluster.SeverityUnknown, "",
+			"The cluster has a quorum, but no member returned the member list, so it is not known how many members it can lose.")
+	case !toleranceKnown:
+		s.add(ToleranceUnknown, cluster.SeverityUnknown, "", "The cluster has a quorum, but it is not known how many members it can lose: "+
+			"the state of some of the %d voting members is unknown.", voters)
+	case tolerance < 1 && voters > 1:
+		s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but cannot afford to lose another member.")
+	case upKnown && up < min(required, voters):
+		s.add(TooFewMembers, cluster.Warning, "", "%d of %d voting members answer, but min_available_nodes requires %d.", up, voters, required)
+	}
+}
+
+func findEvenVoters(s *search) {
+	if voters, known := s.Verdict.Voters.Get(); known && voters > 0 && voters%2 == 0 && !s.has(EndpointNotMember) {
+		s.add(EvenVoters, cluster.Info, "", "A cluster of %d voting members tolerates no more failures than one of %d.", voters, voters-1)
+	}
+}
+
+func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
+	steps, failed := mendHandshakes(s), s.Verdict.Failed
+	foreign := func(f cluster.EndpointFailure) bool {
+		return f.Failure.Reason == cluster.ReasonInvalid || f.Failure.Reason == cluster.ReasonUnimplemented
+	}
+	silent := func(f cluster.EndpointFailure) bool { return !f.Failure.Reason.TLS() && !foreign(f) }
+
+	if slices.ContainsFunc(failed, foreign) {
+		steps = append(steps, display.Do("Check the port of the endpoint, which does not speak the protocol of etcd's clients. "+
+			"They use port 2379; port 2380 is for other members, and 2381 often has only metrics."))
+	}
+	if len(failed) == 0 || slices.ContainsFunc(failed, silent) {
+		steps = append(steps, display.Do("Find out whether the network or etcd is down. On the members' hosts:",
+			"systemctl status etcd", explainLastLines, "crictl ps -a --name etcd"))
+	}
+	return steps
+}
+
+// findOutAboutQuorum passes on the members' own view, which is no proof, but all that is known.
+func findOutAboutQuorum(s *Situation, f Finding) (steps []display.Step) {
+	for _, m := range s.Verdict.Members {
+		if m.Learner && cluster.IsTrue(m.Up) {
+			steps = append(steps, display.Do("Member "+m.Label+" is a learner, which serves almost no requests until it is promoted. "+
+				"Add the endpoint of a voting member."))
+		}
+		if cluster.IsFalse(m.HasLeader) {
+			steps = append(steps, display.Do("Member "+m.Label+" reports that it has no leader: "+
+				"either the quorum is lost, or it is cut off from the others."))
+		}
+	}
+	return append(steps, reachAllMembers(s, f)...)
+}
+
+func regainQuorum(s *Situation, _ Finding) []display.Step {
+	look := display.Do("Check the view of each member. Those that run still answer serializable reads, with old data: "+
+		"their leases and keys do not expire.", showStatus)
+	repair := display.Do("If members are lost for good, this prints how to continue with those that are left. It changes nothing:",
+		s.ctl("repair quorum"))
+
+	var down []string
+	for _, m := range s.Verdict.Members {
+		if cluster.IsFalse(m.Up) && m.Started && !m.Learner {
+			down = append(down, m.Label)
+		}
+	}
+	if len(down) == 0 {
+		return []display.Step{look, repair}
+	}
+
+	start := display.Do("Start the missing members ("+display.List(down)+") with their existing data. A leader is elected as soon as enough "+
+		"of them are back. Do not remove members, and do not use --force-new-cluster.", "systemctl start --no-block etcd", "journalctl -u etcd -n 100")
+	return []display.Step{start, look, repair}
+}
+
+func addOrForget(*Situation, Finding) []display.Step {
+	return []display.Step{
+		display.Do("If a member should run at that endpoint, find out on its host why it does not:", "systemctl status etcd", explainLastLines),
+		display.Do("Then add it to the cluster, as the runbook describes. If none should run there, take the endpoint out of the configuration."),
+	}
+}
+
+func spareTheRest(s *Situation, _ Finding) []display.Step {
+	if s.Verdict.Voters == cluster.Known(2) && s.Verdict.VotersConfirmed == cluster.Known(2) {
+		return do("Add a third voting member. Until then, restarting either member interrupts all clients.")
+	}
+	return do("Until all voting members work again, do not restart, upgrade or defragment one that does.")
+}

@@ -1,0 +1,186 @@
+package check
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Space is about the size of the database, and about alarms.
+const Space Subject = "Space"
+
+// The entries on space.
+const (
+	AlarmActive       ID = "alarm_active"
+	DatabaseTooLarge  ID = "database_too_large"
+	DatabaseNearQuota ID = "database_near_quota"
+	DatabaseFillingUp ID = "database_filling_up"
+	CompactionStopped ID = "compaction_stopped"
+	NeverCompacted    ID = "never_compacted"
+)
+
+const (
+	// fillingWithin: a database that will reach its quota this soon is reported.
+	fillingWithin = 4 * time.Hour
+	// fillingFrom is the fraction of the quota below which growth is ignored: that is a new cluster
+	// being loaded with data.
+	fillingFrom = 0.3
+	// longHistory is the number of revisions from which it is remarked on that none was ever compacted.
+	longHistory = 10_000
+)
+
+var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
+	{
+		ID: AlarmActive, Meaning: "An alarm is active. With NOSPACE or CORRUPT, the cluster rejects writes.", Needs: []Source{ClientAPI, Log},
+		Traits: DecidesHealth, Alert: "EtcdAlarmActive", Steps: endAlarm,
+	},
+	{
+		ID: DatabaseTooLarge, Meaning: "A database is larger than the configured limit.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMaxDBSize}, Alert: "EtcdDatabaseNearQuota", Steps: freeSpace,
+	},
+	{
+		ID: DatabaseNearQuota, Meaning: "A database is close to its quota.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Thresholds: []string{config.ThresholdDBQuotaRatioWarning, config.ThresholdMinFreeQuotaRatio, config.ThresholdDBQuotaRatioCritical},
+		Alert:      "EtcdDatabaseNearQuota", Kinds: []string{"apiserver_database_near_quota"}, Steps: freeSpace,
+	},
+	{
+		ID: DatabaseFillingUp, Meaning: "A database will soon reach its quota if it goes on growing.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Limits: fmt.Sprintf("Soon is within %s, once %.0f %% of the quota is used.", display.Duration(fillingWithin), 100*fillingFrom),
+		Alert:  "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
+		AlertDiffers: "The alert looks a day ahead, because it has six hours of history, and we may have only minutes.",
+	},
+	{
+		ID: CompactionStopped, Meaning: "Kubernetes writes to the cluster, but no longer compacts it.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth, Limits: "It takes three of the usual intervals, and at least 20 minutes.",
+		Alert: "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
+		AlertDiffers: "The alert waits two hours, because it is for all clusters, and does not know how often they are compacted.",
+		Explains:     []ID{DatabaseFillingUp},
+		Steps: fixed("Find out whether the API servers still compact etcd: the flag must be missing or not 0, and the log without errors about it.",
+			"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval",
+			"kubectl -n kube-system logs -l component=kube-apiserver --tail=-1 | grep -i compact"),
+	},
+	{
+		ID: NeverCompacted, Meaning: "A cluster that Kubernetes does not use has never been compacted.", Needs: []Source{MemberMetrics},
+		Limits: "It takes " + display.Count(longHistory, "revision") + ".", Runbook: "EtcdCompactionStalled",
+		Steps: fixed("Unless an application needs the whole history or compacts it, start every member with --auto-compaction-retention=1h. " +
+			"The first compaction comes an hour later."),
+	},
+	byRule("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
+	byRule("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource fills the database."),
+	byRule("keys_growth", "EtcdServerKeysGrowth", "The number of keys has doubled within a day."),
+	byRule("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource fills the database."),
+	byRule("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The objects of one resource have more than doubled within a day."),
+}}
+
+func findAlarms(s *search) {
+	for alarm, label := range s.Verdict.ActiveAlarms {
+		s.add(AlarmActive, cluster.Critical, label, "%s", describeAlarm(alarm, label, s.Verdict.Member(alarm.Member) != nil)).Detail = alarm.Type
+	}
+}
+
+// describeAlarm also describes an alarm that names no member, or one that is no longer listed.
+func describeAlarm(alarm cluster.Alarm, label string, listed bool) string {
+	kind := cluster.SafeLabel(alarm.Type)
+	listed = listed && alarm.Member != cluster.NoMember
+	switch {
+	case listed && alarm.Type == cluster.NoSpace:
+		return fmt.Sprintf("Member %s was at its space quota (alarm %s): the cluster rejects writes.", label, kind)
+	case listed && alarm.Type == cluster.Corrupt:
+		return fmt.Sprintf("etcd reports the data of member %s as corrupt (alarm %s): the cluster rejects writes.", label, kind)
+	case listed:
+		return fmt.Sprintf("Alarm %s is active on member %s.", kind, label)
+	}
+
+	named, effect := "member "+label+", which is not in the member list", ""
+	if alarm.Member == cluster.NoMember {
+		named = "no member"
+	}
+	switch {
+	case alarm.Member == cluster.NoMember && alarm.Type == cluster.Corrupt:
+		effect = ": the data of the members differ, and the cluster rejects writes"
+	case alarm.Type == cluster.Corrupt, alarm.Type == cluster.NoSpace:
+		effect = ": the cluster rejects writes"
+	}
+	return fmt.Sprintf("Alarm %s is active and names %s%s.", kind, named, effect)
+}
+
+func findLargeDatabase(s *search, m *cluster.Member) {
+	allocated, known := m.DBSize().Get()
+	if !known {
+		return
+	}
+
+	size := float64(allocated)
+	if s.exceeds(size, config.ThresholdMaxDBSize) {
+		s.add(DatabaseTooLarge, cluster.Warning, m.Label, "The database of member %s is %s, which exceeds the limit of %s.",
+			m.Label, display.Bytes(size), display.Bytes(s.limit(config.ThresholdMaxDBSize)))
+	}
+
+	quota := s.Quotas[m.ID].Bytes
+	if quota <= 0 || math.IsInf(quota, 1) {
+		return
+	}
+
+	const near = "The database of member %s uses %d%% of its quota of %s."
+	minFree := s.limit(config.ThresholdMinFreeQuotaRatio)
+	switch used := size / quota; {
+	case s.exceeds(used, config.ThresholdDBQuotaRatioCritical):
+		s.add(DatabaseNearQuota, cluster.Critical, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+	case s.exceeds(used, config.ThresholdDBQuotaRatioWarning), minFree > 0 && used > 1-minFree:
+		s.add(DatabaseNearQuota, cluster.Warning, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+	case used > fillingFrom:
+		growth, grows := s.Growth[m.ID]
+		if left := cluster.SecondsToQuota(allocated, quota, growth); grows && left < fillingWithin.Seconds() {
+			s.add(DatabaseFillingUp, cluster.Warning, m.Label,
+				"The database of member %s will reach its quota in %s at the current rate of growth.", m.Label, display.Seconds(left))
+		}
+	}
+}
+
+func findStoppedCompaction(s *search) {
+	c, known := s.Compaction.Get()
+	if !known || !c.Stopped(s.Now) {
+		return
+	}
+
+	const format = "2006-01-02 15:04 UTC"
+	last, since := "The last compaction was at "+c.Last.UTC().Format(format), c.Last
+	if c.Last.IsZero() {
+		last, since = "There was none since the members started at "+c.Started.UTC().Format(format), c.Started
+	}
+	f := s.add(CompactionStopped, cluster.Warning, "", "Kubernetes has stopped compacting the cluster, so old revisions fill the database. %s.", last)
+	f.Since = since
+}
+
+// findLongHistory leaves out Kubernetes, which compacts by itself.
+func findLongHistory(s *search) {
+	compacted, known := s.compactedAt().Get()
+	if revision := s.revision(); known && compacted <= 0 && revision >= longHistory && !cluster.IsTrue(s.Kubernetes) {
+		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted, and without compaction the database grows with every "+
+			"write until it is full. If the members have a retention whose first period has not passed yet, that is expected.", revision)
+	}
+}
+
+// revision returns the highest revision of any member; 0 if none has answered.
+func (e *Evidence) revision() (highest int64) {
+	for i := range e.Verdict.Members {
+		if st := e.Verdict.Members[i].Status; st != nil {
+			highest = max(highest, st.Revision.Or(highest))
+		}
+	}
+	return highest
+}
+
+// compactedAt returns the highest revision up to which a member has been compacted.
+func (e *Evidence) compactedAt() (highest cluster.Opt[float64]) {
+	for _, d := range e.Digests {
+		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known {
+			highest = cluster.Known(max(at, highest.Or(at)))
+		}
+	}
+	return highest
+}

@@ -1,0 +1,191 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+)
+
+// endAlarm returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
+// etcd rejects a compaction while it is active, and `alarm disarm` would clear it too.
+func endAlarm(s *Situation, f Finding) []display.Step {
+	switch {
+	case s.alarm(cluster.Corrupt):
+		return findTheMinority(s, f)
+	case s.alarm(cluster.NoSpace):
+		return freeSpace(s, f)
+	case f.over():
+		return nil
+	}
+	return do("This version of etcd-monitor does not know the alarm. Look it up in the documentation of your etcd before you disarm it:",
+		"etcdctl alarm list")
+}
+
+// freeSpace suggests what frees space, which needs a quorum. Under NOSPACE, that is left to
+// ctl repair nospace, which checks the cluster before each step.
+func freeSpace(s *Situation, f Finding) []display.Step {
+	v := &s.Verdict
+	raised, voters := s.alarm(cluster.NoSpace), servingVoters(s)
+	switch {
+	case s.alarm(cluster.Corrupt):
+		return findTheMinority(s, f) // etcd rejects a compaction.
+	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
+		return []display.Step{{Text: "Only learners answer, which reject the commands that free space. " +
+			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
+	case raised && !cluster.IsFalse(v.HasQuorum):
+		repair := display.Step{
+			Text: "Free space and disarm the alarm. This command prints its plan, and asks before it changes anything. " +
+				"If it refuses or cannot finish, it prints what to run next:",
+			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
+		}
+		return append([]display.Step{repair}, asRoot(s)...)
+	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
+		return do("Space can only be freed with a quorum, so bring that back first.")
+	}
+	return append(asRoot(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
+}
+
+// shrinkBeforeAlarm returns the steps for databases that still accept writes. It leaves out members
+// that have ample space, and keeps the history if that is not what takes the space.
+func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) []display.Step {
+	// These reasons do not depend on how much of the quota is used.
+	bySize := s.has(DatabaseTooLarge, DatabaseFillingUp)
+	data, known := survey.Data().Get()
+	onlyFreePages, uneven := known && !bySize, compactedUnevenly(s)
+
+	var own []display.Step
+	first, toDefragment := voters[0], slices.Clone(voters)
+	for _, d := range survey.Databases {
+		history := uneven && float64(d.Status.DBInUse.Or(0)) > d.Quota/2
+		onlyFreePages = onlyFreePages && data <= d.Quota/2 && !history
+		switch {
+		case d.Ample() && !bySize:
+			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
+		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
+			own = append(own, survey.RaiseQuota(d))
+		case d.Learner:
+			own = append(own, space.ShrinkLearner(d))
+		}
+	}
+
+	steps := append(defragmentation(s, toDefragment), own...)
+	if onlyFreePages {
+		return steps
+	}
+	steps = append(compaction(s, first), steps...)
+	if known && !bySize && data <= survey.Largest().Quota/2 {
+		return steps // Only a member with a smaller quota is short of space.
+	}
+	return append(steps, whatFills(s))
+}
+
+// servingVoters returns the voting members that have answered and serve reads, the leader last.
+func servingVoters(s *Situation) []cluster.ID {
+	v := &s.Verdict
+	var followers, leader []cluster.ID
+	for _, m := range v.Members {
+		switch {
+		case s.Endpoints[m.ID] == "" || m.Learner || m.Status == nil || cluster.IsFalse(m.Confirmed):
+		case m.ID == v.Leader.Leader:
+			leader = append(leader, m.ID)
+		default:
+			followers = append(followers, m.ID)
+		}
+	}
+	return append(followers, leader...)
+}
+
+// etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
+// The user's endpoints would not do: they may lead to a learner, or to a member that is down.
+func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
+	variables := "ETCDCTL_ENDPOINTS=" + config.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
+
+	// The login for monitoring usually lacks the role root, which these commands need.
+	o := s.Config.Operations
+	if o.Enabled && o.CertFile != "" {
+		variables += " ETCDCTL_CERT=" + config.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + config.ShellQuote(o.KeyFile)
+	}
+	switch {
+	case o.Enabled && o.Username != "":
+		variables += " ETCDCTL_USER=" + config.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + config.ShellQuote(o.PasswordFile) + `)"`
+	case o.Enabled && s.Config.Auth.Username != "":
+		variables += " ETCDCTL_USER=" // It would override the name in the certificate.
+	}
+	return variables + " etcdctl " + words
+}
+
+// asRoot says that the login for monitoring may not be enough, if there is none for operations.
+func asRoot(s *Situation) []display.Step {
+	user := s.Config.Auth.Username
+	if user == "" || user == "root" || s.Config.Operations.Enabled {
+		return nil
+	}
+	return do("The commands that free space need the role root. If " + user + " does not have it, put a user that does into ETCDCTL_USER and --user.")
+}
+
+// compactedUnevenly reports whether some members may have missed a compaction that others have done.
+// That happens if their revisions differ.
+func compactedUnevenly(s *Situation) bool {
+	compacted := map[float64]bool{}
+	for _, d := range s.Digests {
+		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known {
+			compacted[max(at, 0)] = true
+		}
+	}
+
+	return len(compacted) > 1 || s.has(MemberDataDiffers)
+}
+
+// compaction suggests to compact up to the current revision, unless etcd would reject that
+// because it has been done, or Kubernetes is about to do it.
+func compaction(s *Situation, through cluster.ID) []display.Step {
+	if cluster.IsTrue(s.Kubernetes) && !s.has(CompactionStopped) {
+		return nil
+	}
+
+	revision := s.revision()
+	const text = "Delete the old revisions. Watchers that are behind have to read their keys again:"
+	switch at, known := s.compactedAt().Get(); {
+	case !known || revision == 0 || compactedUnevenly(s):
+		// Unlike etcdctl, ctl accepts that a member has nothing to compact, and finds a revision that all have.
+		return do(text, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
+	case int64(at) >= revision:
+		return nil
+	}
+	return do(text, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
+}
+
+// defragmentation suggests to defragment these voting members.
+func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
+	if len(voters) == 0 {
+		return nil
+	}
+
+	v := &s.Verdict
+	step := display.Step{Text: "Defragment one member at a time, the leader last. A member does not serve requests while it is being defragmented:"}
+	switch {
+	case v.Voters.Or(0) == 1:
+		step.Text = "Defragment the only voting member. All clients have to wait meanwhile:"
+	case v.FailureTolerance.Or(0) == 0:
+		step.Text = "Defragment one member at a time, the leader last. The cluster has no member to spare, so all clients may have to wait meanwhile:"
+	}
+	for _, id := range voters {
+		step.Commands = append(step.Commands, s.etcdctlAt(id, "--command-timeout=5m defrag"))
+	}
+	return []display.Step{step}
+}
+
+// whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
+// is nearly full and still accepts writes.
+func whatFills(s *Situation) display.Step {
+	return display.Step{
+		Text: "If a database is still large then, the current keys fill it: delete those that are not needed and run " +
+			"this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
+			" This shows the largest prefixes, and changes nothing:",
+		Commands: []string{s.ctl("repair nospace --dry-run")},
+	}
+}

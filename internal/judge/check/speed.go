@@ -1,0 +1,206 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Speed is about members that are slow or stall. Why they do is the subject Causes.
+const Speed Subject = "Speed"
+
+// The entries on speed.
+const (
+	WALFsyncSlow           ID = "wal_fsync_slow"
+	BackendCommitSlow      ID = "backend_commit_slow"
+	MemberStallsRepeatedly ID = "member_stalls_repeatedly"
+	MemberStalled          ID = "member_stalled"
+	ReadsSlow              ID = "reads_slow"
+	DiskWasSlow            ID = "disk_was_slow"
+)
+
+const (
+	// A 99th percentile needs 100 samples. A slow member produces few, and diagnose watches for
+	// seconds, so fewer decide if they leave no doubt: fewSamples if they are at least half of all,
+	// and manySamples in any case.
+	fewSamples, manySamples = 3, 10
+	// farAbove is the factor by which typical reads must exceed the limit for the 99th percentile.
+	farAbove = 2
+
+	// repeatedStalls in cluster.StallWindow raise the alert, too.
+	repeatedStalls = 3
+	// degradedAfterStall is how long a cluster is degraded after one long stall: clients that lost their
+	// leases take minutes to restart, and the operator who looks for the reason must still find it.
+	degradedAfterStall = 5 * time.Minute
+)
+
+var fewSyncsLimit = fmt.Sprintf("With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
+
+var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
+	{
+		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+	},
+	{
+		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+	},
+	{
+		ID: MemberStallsRepeatedly, Meaning: "A member keeps standing still for seconds.", Needs: []Source{ClientAPI, MemberMetrics},
+		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("It takes %d stalls in %s.", repeatedStalls, display.Duration(cluster.StallWindow)),
+		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: lookAtDiskAndCPU,
+	},
+	{
+		ID: MemberStalled, Meaning: "A member has recently stood still for long enough that clients notice.", Needs: []Source{ClientAPI, MemberMetrics},
+		Traits: DecidesHealth | Slowness, Alert: "EtcdMemberStalling", Steps: lookAtDiskAndCPU,
+		Limits:       "It takes 2 seconds for the disk, and otherwise 4. It is reported for " + display.Duration(degradedAfterStall) + ".",
+		AlertDiffers: "One stall raises no alert, because it is over before anybody could act.",
+	},
+	{
+		ID: ReadsSlow, Meaning: "Most linearizable reads through a member are slow.", Needs: []Source{ClientAPI},
+		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdMaxLatency}, Alert: "EtcdProbeLatencyHigh", Kinds: []string{"latency_high"},
+		AlertDiffers: "The alert compares the 99th percentile with the threshold. We have too few reads for that, and wait until the median is twice as high.",
+		Steps: func(_ *Situation, f Finding) []display.Step {
+			return do(onHost(f.Member)+", check the disk and the CPU, and then the network to it:", showDisk, showCPU)
+		},
+	},
+	{
+		ID: DiskWasSlow, Meaning: "Too little is written to judge a disk now, but it has been slow since the member started.",
+		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: lookAtDisk,
+	},
+	byRule("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or fail."),
+	byRule("slow_applies", "EtcdSlowApplies", "A member is slow to apply requests."),
+	byRule("slow_read_index", "EtcdServerSlowReadIndex", "Linearizable reads wait long for the leader."),
+	byRule("apply_lag", "EtcdApplyLag", "A member cannot apply writes fast enough."),
+	byRule("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
+	byRule("proposals_failing", "EtcdProposalsFailing", "Writes through a member fail."),
+	byRule("memory_high", "EtcdMemoryHigh", "A member uses more memory than the configured limit."),
+	byRule("cpu_high", "EtcdCPUHigh", "A member uses nearly all the cores that it may."),
+	byRule("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
+	byRule("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server waits long for etcd."),
+}}
+
+const (
+	showDisk = "iostat -x 1 5"
+	showCPU  = "vmstat 1 5"
+)
+
+func findSlowSyncs(s *search, m *cluster.Member) {
+	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
+	slow := func(id ID, severity cluster.Severity, threshold, what string, p99 cluster.Opt[float64], few cluster.DigestIncrease) bool {
+		seconds, known := p99.Get()
+		limit := s.limit(threshold)
+		switch above := few.Above(limit); {
+		case known && s.exceeds(seconds, threshold):
+			s.add(id, severity, m.Label, "The disk of member %s is slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(seconds))
+		case limit > 0 && (above >= manySamples || above >= fewSamples && 2*uint64(above) >= few.Count):
+			s.add(id, severity, m.Label, "The disk of member %s is slow: %d of its last %d %s took longer than %s.",
+				m.Label, above, few.Count, what, display.Seconds(limit))
+		default:
+			return false
+		}
+		return true
+	}
+
+	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", disk.WALFsync, few.Fsyncs) ||
+		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", disk.WALFsync, few.Fsyncs)
+	slow(BackendCommitSlow, cluster.Warning, config.ThresholdBackendCommit, "backend commits", disk.BackendCommit, few.Commits)
+	if fsyncsSlow || disk.WALFsync.OK {
+		return
+	}
+
+	if p99, known := s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Get(); known && s.exceeds(p99, config.ThresholdWALFsyncWarning) {
+		s.add(DiskWasSlow, cluster.Info, m.Label, "The disk of member %s has been slow: since it started, 1 in 100 WAL fsyncs took %s or longer, "+
+			"and etcd recommends at most 10 ms. Too little was written just now to tell whether it still is.", m.Label, display.Seconds(p99))
+	}
+}
+
+// findStalls reports stalls of a member that repeat, or else a long and recent one.
+func findStalls(s *search, m *cluster.Member) {
+	var all []cluster.Stall
+	var recent *cluster.Stall
+	for _, stall := range s.Stalls[m.ID] {
+		age := s.Now.Sub(stall.Ended)
+		if age < cluster.StallWindow && !stall.Continues {
+			all = append(all, stall)
+		}
+		if age < degradedAfterStall && noticed(stall) {
+			recent = &stall
+		}
+	}
+
+	switch {
+	case len(all) >= repeatedStalls:
+		last := all[len(all)-1]
+		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label, "Member %s stalled %d times in the last hour, the last time for about %.1f s. %s",
+			m.Label, len(all), last.Length.Seconds(), last.Why())
+		f.Since = all[0].Ended
+	case recent != nil:
+		f := s.add(MemberStalled, cluster.Warning, m.Label, "Member %s recently stalled for about %.1f s. %s", m.Label, recent.Length.Seconds(), recent.Why())
+		f.Since = recent.Ended
+	}
+}
+
+// noticed reports whether clients notice one such stall, with the timeouts of Kubernetes. Shorter
+// ones are only events.
+func noticed(s cluster.Stall) bool {
+	if s.Cause == cluster.StallDisk {
+		return s.Length >= 2*time.Second || s.Fsyncs.Or(0) > 1 || s.Continues
+	}
+	return s.Length >= 4*time.Second
+}
+
+// findSlowReads does not blame followers while reads through the leader are slow too, because every
+// linearizable read waits for the leader.
+func findSlowReads(s *search, m *cluster.Member) {
+	limit, leader := s.limit(config.ThresholdMaxLatency), s.Verdict.Leader.Leader
+	typical, slow := typicalIfSlow(s.Reads[m.ID], limit)
+	_, slowLeader := typicalIfSlow(s.Reads[leader], limit)
+	if !slow || slowLeader && m.ID != leader {
+		return
+	}
+
+	through := "member " + m.Label
+	if m.ID == leader {
+		through = "the leader, " + m.Label + ","
+	}
+	s.add(ReadsSlow, cluster.Warning, m.Label, "Linearizable reads through %s are slow: at least half take %s or longer, and the limit is %s.",
+		through, display.Seconds(typical), display.Seconds(limit))
+}
+
+// typicalIfSlow returns a latency that at least half of the samples reach, if that is far above
+// limit. Without enough samples for a median, all of them must be.
+func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool) {
+	if median, ok := l.Quantiles[0.5]; ok {
+		return median, limit > 0 && median > farAbove*limit
+	}
+
+	enough := l.Count >= manySamples/2 || l.Count >= fewSamples && l.Min > 5*limit
+	return l.Min, limit > 0 && enough && l.Min > farAbove*limit
+}
+
+func lookAtDisk(_ *Situation, f Finding) []display.Step {
+	return do(onHost(f.Member)+", see whether other programs keep the disk busy, or whether it is slow by itself:", showDisk)
+}
+
+func lookAtDiskAndCPU(_ *Situation, f Finding) []display.Step {
+	return do(onHost(f.Member)+", find out what held it up:", showDisk, showCPU)
+}
+
+// CallsForCause returns the worst reason for which the cause of slowness should be looked for.
+func (h Health) CallsForCause() (Finding, bool) {
+	reasons := h.Reasons()
+	i := slices.IndexFunc(reasons, func(f Finding) bool {
+		return slices.Contains([]ID{QuorumLost, PartitionSuspected, MemberUnconfirmed, WALFsyncSlow, BackendCommitSlow, ReadsSlow}, f.ID)
+	})
+	if i < 0 {
+		return Finding{}, false
+	}
+	return reasons[i], true
+}

@@ -1,0 +1,125 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Situation is all that steps may depend on. For a log alone, most of it is empty.
+type Situation struct {
+	Evidence
+	Config config.Cluster // how we connect, for the commands
+	Ctl    string         // the start of a command line of ctl for the cluster
+
+	Logs Logs
+
+	findings []Finding
+}
+
+// Advise returns the findings with their steps and runbooks.
+func Advise(findings []Finding, s Situation) []Finding {
+	s.findings = findings
+	advised := make([]Finding, len(findings))
+	for i, f := range findings {
+		c := f.ID.Check()
+		f.Runbook = cmp.Or(f.Runbook, RunbookURL(c.Runbook))
+		f.Figures = slices.Concat([]string{}, f.Figures, knownDefects(f, findings))
+
+		f.Steps = []display.Step{}
+		if c.Steps != nil {
+			f.Steps = append(f.Steps, c.Steps(&s, f)...)
+		} else if name := RunbookName(c.Runbook); name != "" {
+			f.Steps = do("Follow the runbook:", showRunbook+name)
+		}
+		for j := range f.Steps {
+			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
+		}
+
+		if f.Figures == nil {
+			f.Figures = []string{}
+		}
+		advised[i] = f
+	}
+	return advised
+}
+
+const showRunbook = "etcd-monitor render runbook "
+
+// Plan returns the steps for the whole situation: those of the deepest cause first, each only
+// once, and then the runbooks. The findings must be advised.
+func Plan(findings []Finding) []display.Step {
+	steps := []display.Step{}
+	var runbooks []string
+	for _, f := range findings {
+		for _, s := range f.Steps {
+			if !slices.ContainsFunc(steps, func(t display.Step) bool { return t.Text == s.Text && slices.Equal(t.Commands, s.Commands) }) {
+				steps = append(steps, s)
+			}
+		}
+
+		name := RunbookName(f.ID.Check().Runbook)
+		if name != "" && !f.Remark && !slices.Contains(runbooks, showRunbook+name) {
+			runbooks = append(runbooks, showRunbook+name)
+		}
+	}
+
+	if Uses(steps, "systemctl") {
+		steps = append(steps, display.Do("These commands are for an etcd that systemd starts. "+
+			"For kubeadm, k3s, RKE2, Talos, OpenShift, operators and containers, see "+docs.URL+"platforms.md"))
+	}
+	if len(runbooks) > 0 {
+		steps = append(steps, display.Do("For the complete procedure, and what to avoid, read the runbook:", runbooks...))
+	}
+	return steps
+}
+
+// Uses reports whether one of the steps runs that program.
+func Uses(steps []display.Step, program string) bool {
+	return slices.ContainsFunc(steps, func(s display.Step) bool {
+		return slices.ContainsFunc(s.Commands, func(command string) bool { return slices.Contains(strings.Fields(command), program) })
+	})
+}
+
+// has reports whether one of these is among the findings, and has not ended.
+func (s *Situation) has(ids ...ID) bool { return has(s.findings, ids...) }
+
+// membersWith returns the members of the findings with that ID.
+func (s *Situation) membersWith(id ID) (labels []string) {
+	for _, f := range s.findings {
+		if f.ID == id && !f.over() && !slices.Contains(labels, f.Member) {
+			labels = append(labels, f.Member)
+		}
+	}
+	return labels
+}
+
+// member returns the member with that label; nil if it was not observed.
+func (s *Situation) member(label string) *cluster.Member {
+	for i := range s.Verdict.Members {
+		if m := &s.Verdict.Members[i]; m.Label == label {
+			return m
+		}
+	}
+	return nil
+}
+
+// ctl returns a command line of ctl for the cluster. The words are already quoted.
+func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monitor ctl") + " " + words }
+
+// onHost begins a step that is taken where the member runs.
+func onHost(member string) string { return "On the host of " + cmp.Or(member, "each member") }
+
+// These read the log of a member that systemd runs: that of the last minutes, and the end of it.
+const (
+	explainLog       = "journalctl -u etcd --since=-30min | etcd-monitor explain"
+	explainLastLines = "journalctl -u etcd -n 1000 | etcd-monitor explain"
+)
+
+// askMembers leads from a log to the state of the cluster now.
+const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"

@@ -1,0 +1,84 @@
+package check_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+func behind(entries uint64) Member {
+	return func(a *cluster.Answer, l *cluster.ListedMember) {
+		Learner(a, l)
+		a.Status.RaftIndex, a.Status.Revision = cluster.Known(100+entries), cluster.Known[int64](1)
+	}
+}
+
+func TestPlan(t *testing.T) {
+	full := cluster.Alarm{Member: 1, Type: cluster.NoSpace}
+	uneven := Of(Holds(1<<20), Holds(0.99*GiB), Holds(0.99*GiB))
+	otherRevision := func(v *fleet.View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
+	lagUnknown := func(a *cluster.Answer, l *cluster.ListedMember) {
+		Learner(a, l)
+		a.Status.Applied = cluster.Opt[uint64]{}
+	}
+
+	for name, c := range map[string]struct {
+		cluster Cluster
+		once    []string // in this order
+		never   string
+	}{
+		"two are killed": {
+			Of(Leaderless, Killed, Killed),
+			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "old data", "ctl repair quorum", "docs/platforms.md"}, "",
+		},
+		"one has never started": {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
+		"only a learner and a leaderless member answer": {
+			Of(Leaderless, Unasked, Unasked, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
+		},
+
+		"nothing listens":           {Of(Killed, Killed), []string{"systemctl status etcd", "These commands are for"}, "openssl"},
+		"expired":                   {Of(Fails(cluster.ReasonTLSExpired)), []string{"openssl s_client -connect m1:2379"}, "systemctl"},
+		"expired and down":          {Of(Fails(cluster.ReasonTLSExpired), Killed), []string{"openssl s_client", "systemctl status etcd"}, ""},
+		"our certificate":           {Of(Fails(cluster.ReasonTLSClientCertRejected)), []string{"extendedKeyUsage -in own.crt"}, "systemctl"},
+		"an unknown CA":             {Of(Well, Well, Fails(cluster.ReasonTLSUnknownCA)), []string{"Set --cacert"}, ""},
+		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the port of the endpoint"}, "systemctl"},
+		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the port", "systemctl status etcd"}, ""},
+		"no permission":             {Of(Fails(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
+
+		"a learner has caught up":         {Of(Well, behind(cluster.CaughtUp)), []string{"ctl member promote 2"}, "behind"},
+		"a learner is behind":             {Of(Well, behind(cluster.CaughtUp+1)), []string{"5001 entries behind"}, "promote"},
+		"a learner with an unknown lag":   {Of(Well, lagUnknown), []string{"not known how far"}, ""},
+		"a learner of a cluster in fault": {Of(Alarms(full), Learner), []string{"ctl repair nospace", "Do not promote it"}, "member promote"},
+
+		"NOSPACE, and CORRUPT without a member": {Of(Alarms(full, cluster.Alarm{Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
+		"NOSPACE, and CORRUPT of a removed one": {Of(Alarms(full, cluster.Alarm{Member: 9, Type: cluster.Corrupt})), []string{"Do not disarm"}, "nospace"},
+
+		// A defragmentation alone frees nothing on members that have missed the compaction of another.
+		"a missed compaction": {
+			uneven.Metrics(1, values{cluster.DigestCompactRevision: 50}).Metrics(2, values{cluster.DigestCompactRevision: 0}),
+			[]string{"ctl compaction --keep-revisions=0"}, "",
+		},
+		"other revisions": {uneven.With(otherRevision), []string{"ctl compaction --keep-revisions=0"}, ""},
+	} {
+		view := c.cluster.Judged()
+		plan := fmt.Sprint(check.Plan(view.Findings(config.Cluster{TLS: config.TLS{CertFile: "own.crt"}}, "", Now)))
+
+		rest := plan
+		for _, want := range c.once {
+			_, after, ok := strings.Cut(rest, want)
+			if !ok || strings.Count(plan, want) != 1 {
+				t.Errorf("%s: %q is missing, out of order or repeated in\n%s", name, want, plan)
+			}
+			rest = after
+		}
+		if c.never != "" && strings.Contains(plan, c.never) {
+			t.Errorf("%s: %q in\n%s", name, c.never, plan)
+		}
+	}
+}

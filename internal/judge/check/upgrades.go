@@ -1,0 +1,105 @@
+package check
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Upgrade is a step on the way to the newest version of etcd. All members must take it before
+// the next one, because none may skip a minor version.
+type Upgrade struct {
+	To   cluster.Release // or a later release of the same minor version
+	Text string          // what to consider; "" for nothing
+	Link string
+}
+
+const guide = "https://etcd.io/docs/latest/upgrades/"
+
+// DowngradeGuide lists etcd's guides for downgrades.
+const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
+
+// minors are the minor versions of etcd, from the oldest that can be monitored, with what
+// etcd's upgrade guides say about the step to each.
+var minors = []struct {
+	version    cluster.Release
+	last       cluster.Release // the first release from which the next minor version can be reached
+	ended      string          // date of the end of support; "" if it is supported
+	text, link string
+}{
+	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
+	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, members of 3.4 and 3.5 cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
+	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "From a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start on data of the v2 API, even after they are deleted and --enable-v2 is removed: first check each stopped member with etcdutl check v2store of 3.5. The steps: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#data-of-the-v2-api", guide + "upgrade_3_6/"},
+	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "If members have run 3.5, first restart each one once more with 3.6: otherwise, 3.7 can panic on what 3.5 has left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
+}
+
+// SupportEnded returns the date since which the minor version of this release gets no fixes, "" if
+// it does.
+func SupportEnded(r cluster.Release) string {
+	for _, m := range minors {
+		if r.Minor() == m.version {
+			return m.ended
+		}
+	}
+	return ""
+}
+
+// UpgradesFrom returns the steps from a release to the newest minor version, without its later
+// patch releases. There are none if the release is the newest, or newer than our tables.
+func UpgradesFrom(r cluster.Release) []Upgrade {
+	var steps []Upgrade
+	for _, m := range minors {
+		to := m.last
+		for _, d := range Defects {
+			for _, f := range d.Fixed {
+				if f.Minor() == m.version && f.Compare(to) > 0 {
+					to = f
+				}
+			}
+		}
+		switch {
+		case r.Compare(to) >= 0:
+		case r.Minor() == m.version:
+			steps = append(steps, Upgrade{To: to, Link: "https://github.com/etcd-io/etcd/tree/main/CHANGELOG"})
+		default:
+			steps = append(steps, Upgrade{To: to, Text: m.text, Link: m.link})
+		}
+	}
+	return steps
+}
+
+// Kubernetes is a range of Kubernetes versions that are released with the same minor version of
+// etcd. Their API servers use the client library of that version, too.
+type Kubernetes struct {
+	Etcd     cluster.Release
+	Versions string // "1.34 to 1.36"
+}
+
+// LeastForKubernetes is the oldest release of etcd that kubeadm accepts since Kubernetes 1.34
+// (MinExternalEtcdVersion).
+var LeastForKubernetes = cluster.Release{3, 5, 24}
+
+// kubernetes comes from SupportedEtcdVersion in kubeadm's constants.go, of each release of
+// Kubernetes.
+var kubernetes = []Kubernetes{
+	{cluster.Release{3, 4}, "1.17 to 1.21"},
+	{cluster.Release{3, 5}, "1.22 to 1.33"},
+	{cluster.Release{3, 6}, "1.34 to 1.36"},
+	{cluster.Release{3, 7}, "1.37"},
+}
+
+// KubernetesOf returns the versions of Kubernetes whose API servers use this version of the
+// client library, such as "3.6". It is unknown for versions that are not in the table.
+func KubernetesOf(client string) cluster.Opt[Kubernetes] {
+	r, _ := cluster.ParseRelease(client + ".0")
+	return KubernetesWith(r)
+}
+
+// KubernetesWith returns the versions of Kubernetes that are released with the minor version of
+// this release.
+func KubernetesWith(r cluster.Release) cluster.Opt[Kubernetes] {
+	for _, k := range kubernetes {
+		if k.Etcd == r.Minor() {
+			return cluster.Known(k)
+		}
+	}
+	return cluster.Opt[Kubernetes]{}
+}

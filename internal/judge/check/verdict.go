@@ -1,0 +1,179 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Conclude puts all findings about one cluster in the order in which they should be read.
+//
+// Findings that explain each other are one fault. The worst fault comes first, and within it the
+// deepest cause, with its symptoms below it. Remarks come last. What ranks equally keeps its order.
+func Conclude(findings []Finding) []Finding {
+	if len(findings) == 0 {
+		return nil
+	}
+
+	nodes := link(withoutNeedlessUnknown(findings))
+	for _, n := range nodes {
+		n.rank()
+	}
+	slices.SortStableFunc(nodes, readingOrder)
+
+	concluded := make([]Finding, len(nodes))
+	for i, n := range nodes {
+		concluded[i] = n.Finding
+	}
+	return concluded
+}
+
+// Split returns the findings that bear on a fault, and the remarks.
+func Split(concluded []Finding) (faults, remarks []Finding) {
+	i := slices.IndexFunc(concluded, func(f Finding) bool { return f.Remark })
+	if i < 0 {
+		return concluded, nil
+	}
+	return concluded[:i:i], concluded[i:]
+}
+
+// explains reports whether a finding can be the cause of another.
+func explains(cause, effect *Finding) bool {
+	switch {
+	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
+		return false
+	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
+		return false
+	case effect.notRunning && cause.Source != Log && !cause.notRunning:
+		return false // Neither a slow disk nor a wrong certificate closes a port.
+	case cause.Member == "" && cause.ID.Has(Stops):
+		return effect.Member == "" // The log does not say which member it is about.
+	}
+	return cause.Member == "" || effect.Member == "" || cause.Member == effect.Member
+}
+
+// withoutNeedlessUnknown drops the finding that a cause is unknown if another one bears on it.
+func withoutNeedlessUnknown(findings []Finding) []Finding {
+	return slices.DeleteFunc(slices.Clone(findings), func(unknown Finding) bool {
+		return unknown.ID == CauseUnknown && slices.ContainsFunc(findings, func(fact Finding) bool {
+			if unknown.Source == Log && fact.Source == Log {
+				return false // A log covers many episodes, and its detector has compared their times.
+			}
+
+			explainsOutage := slices.ContainsFunc(findings, func(f Finding) bool { return f.ID.Has(Connection) && explains(&fact, &f) })
+			return explainsOutage || explains(&fact, &unknown)
+		})
+	})
+}
+
+// node is a finding in the graph of what explains what.
+type node struct {
+	Finding
+	index           int
+	causes, effects []*node
+	fault           *fault // nil until it is ranked
+	depth, height   int    // the longest ways from a deepest cause and to a last symptom
+}
+
+// fault is what the findings that are linked with each other have in common.
+type fault struct {
+	remark  bool
+	reasons cluster.Severity // the worst that decides the health
+	worst   cluster.Severity // the worst of all that last
+	first   int              // the lowest index
+}
+
+func link(findings []Finding) []*node {
+	nodes := make([]*node, len(findings))
+	for i, f := range findings {
+		f.ExplainedBy = ""
+		if needs := f.ID.Check().Needs; f.Source == "" && len(needs) > 0 {
+			f.Source = needs[0]
+		}
+		nodes[i] = &node{Finding: f, index: i}
+	}
+
+	for _, cause := range nodes {
+		if len(cause.ID.Check().Explains) == 0 {
+			continue // That is nearly every remark, of which a healthy cluster may have dozens.
+		}
+		for _, effect := range nodes {
+			if explains(&cause.Finding, &effect.Finding) {
+				cause.effects, effect.causes = append(cause.effects, effect), append(effect.causes, cause)
+			}
+		}
+	}
+	return nodes
+}
+
+// rank finds the place of a node in the graph.
+func (n *node) rank() {
+	if n.fault == nil {
+		n.join(&fault{remark: true, reasons: cluster.Info, worst: cluster.Info, first: n.index})
+	}
+	n.Remark = n.fault.remark
+	n.height = n.longestWay(func(n *node) []*node { return n.effects })
+
+	for _, c := range n.causes {
+		depth := 1 + c.longestWay(func(n *node) []*node { return n.causes })
+		if depth > n.depth || (depth == n.depth && position[c.ID] < position[n.ExplainedBy]) {
+			n.depth, n.ExplainedBy = depth, c.ID
+		}
+	}
+}
+
+// join makes the node, and all that are linked with it, a part of the fault.
+func (n *node) join(f *fault) {
+	if n.fault != nil {
+		return
+	}
+	n.fault = f
+
+	present := !n.over() && n.Severity != cluster.Info
+	if n.decidesHealth() || present && (n.ID.Has(Cause) || n.Source == Log && n.ID.Check().Subject != Versions) {
+		f.remark = false
+	}
+	if n.decidesHealth() && n.Severity.Compare(f.reasons) < 0 {
+		f.reasons = n.Severity
+	}
+	if present && n.Severity.Compare(f.worst) < 0 {
+		f.worst = n.Severity
+	}
+
+	for _, other := range slices.Concat(n.causes, n.effects) {
+		other.join(f)
+	}
+}
+
+// longestWay counts the links on the longest way from the node. Ways are short, because no entry
+// explains itself.
+func (n *node) longestWay(next func(*node) []*node) (links int) {
+	for _, other := range next(n) {
+		links = max(links, 1+other.longestWay(next))
+	}
+	return links
+}
+
+func readingOrder(a, b *node) int {
+	last := func(is bool) int {
+		if is {
+			return 1
+		}
+		return 0
+	}
+
+	return cmp.Or(
+		last(a.fault.remark)-last(b.fault.remark),
+		a.fault.reasons.Compare(b.fault.reasons),
+		a.fault.worst.Compare(b.fault.worst),
+		a.fault.first-b.fault.first,
+
+		// Within a fault: a cause that was observed is surer than one that is only possible.
+		a.depth-b.depth,
+		last(a.over())-last(b.over()),
+		b.height-a.height,
+		last(!a.ID.Has(DecidesHealth|Cause|Stops))-last(!b.ID.Has(DecidesHealth|Cause|Stops)),
+		a.Severity.Compare(b.Severity),
+	)
+}

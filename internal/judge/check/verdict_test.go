@@ -1,0 +1,212 @@
+package check_test
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// outline has the findings in their order: "<" stands before the cause, and remarks are in brackets.
+func outline(findings []check.Finding) string {
+	var parts []string
+	for _, f := range findings {
+		part := strings.TrimSpace(string(f.ID) + " " + f.Member)
+		if f.ExplainedBy != "" {
+			part += " < " + string(f.ExplainedBy)
+		}
+		if f.Remark {
+			part = "(" + part + ")"
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ", ")
+}
+
+const (
+	refused, noRoute, timeout = cluster.ReasonRefused, cluster.ReasonUnreachable, cluster.ReasonTimeout
+	unknown                   = "The cause is unknown."
+)
+
+func TestVerdict(t *testing.T) {
+	copied := cluster.Certificate{Kind: "peer", MissingName: "m3"}
+	for name, c := range map[string]struct {
+		cluster Cluster
+		want    string
+	}{
+		"one is killed": {Of(Well, Well, Killed), "member_down m3, no_fault_tolerance < member_down"},
+		"two are killed": {
+			Of(Leaderless, Killed, Killed).SlowFor(0, cause.Unknown, "", unknown),
+			"member_down m2, member_down m3, quorum_lost < member_down",
+		},
+		"all are killed": {Of(Killed, Killed), "unreachable, member_down m1 < unreachable, member_down m2 < unreachable"},
+		"a firewall keeps a new member out": {
+			Of(Leaderless, Unstarted).PeerPorts("", noRoute).SlowFor(0, cause.Unknown, "", unknown),
+			"peer_port_closed 2, member_unstarted 2 < peer_port_closed, quorum_lost < member_unstarted, (even_voters)",
+		},
+		"a firewall keeps us from all peer ports": {
+			Of(Well, Well, Leaderless).PeerPorts(timeout, timeout, timeout), "partition_suspected m3, no_fault_tolerance < partition_suspected",
+		},
+		"only the peer port of the member that is cut off": {
+			Of(Well, Well, Leaderless).PeerPorts("", "", timeout),
+			"peer_port_closed m3, partition_suspected m3 < peer_port_closed, no_fault_tolerance < partition_suspected",
+		},
+		"a container publishes only its client port": {Of(Well).PeerPorts(refused), ""},
+		"a member has moved, and works": {
+			Of(Well, Well, Listed("http://m3:2379", "http://old:2380")).PeerPorts("", "", noRoute), "(peer_url_odd m3), (peer_port_closed m3 < peer_url_odd)",
+		},
+		"its certificate cuts a member off": {
+			Of(Well, Well, Leaderless).Presents(copied),
+			"certificate_wrong_name, partition_suspected m3 < certificate_wrong_name, no_fault_tolerance < partition_suspected",
+		},
+		"a certificate does not kill a process": {
+			Of(Well, Well, Killed).Presents(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+		},
+		"nor does a disk": {
+			Of(Well, Well, Killed).SlowFor(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
+		},
+		"a disk hangs": {
+			Of(Well, Well, Fails(timeout)).SlowFor(0, cause.Disk, "m3", ""), "slow_disk m3, member_down m3 < slow_disk, no_fault_tolerance < member_down",
+		},
+		"the disk of another member is slow": {
+			Of(Well, Well, Fails(timeout)).SlowFor(0, cause.Disk, "m2", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m2",
+		},
+		"slow syncs are a fact": {
+			SlowSyncs(cluster.DigestWALFsync).With(ReadsTake(5, 1, "m2")).SlowFor(0, cause.Unknown, "", unknown),
+			"wal_fsync_slow m2, reads_slow m2 < wal_fsync_slow",
+		},
+		"slow reads are only a symptom": {Three().With(ReadsTake(5, 1, "m2")).SlowFor(0, cause.Unknown, "", unknown), "reads_slow m2, cause_unknown"},
+		"percentiles outlast their cause": {
+			SlowSyncs(cluster.DigestWALFsync).SlowFor(4*time.Minute, cause.Writes, "", ""), "write_flood, wal_fsync_slow m2 < write_flood",
+		},
+		"an old cause explains no outage": {
+			Of(Well, Well, Fails(timeout)).SlowFor(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
+		},
+		"the worse of two faults": {
+			Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Runs("3.7.0"), Killed),
+			"alarm_active m1, member_down m3, no_fault_tolerance < member_down, (known_defect), (version_skew)",
+		},
+		"no login": {Of(Fails(cluster.ReasonAuth)), "login_rejected, member_unknown m1 < login_rejected, quorum_unknown < member_unknown"},
+	} {
+		if got := outline(c.cluster.Findings()); got != c.want {
+			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestSummaryBeginsWithTheCause(t *testing.T) {
+	want := "Member m2 does not answer. Nothing listens at its address. The same applies to m3. " +
+		"The quorum is lost: no voting member can serve a linearizable read, as seen from here."
+	if got := Of(Leaderless, Killed, Killed).Judged().Health.Summary(); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestOnlyEqualFindingsAreFolded(t *testing.T) {
+	alarms := Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}, cluster.Alarm{Member: 2, Type: cluster.Corrupt}, cluster.Alarm{Member: 3, Type: cluster.NoSpace})
+	folded := check.Folded(Of(alarms, Well, Well).Findings())
+	if len(folded) != 2 || !strings.HasSuffix(folded[0].Text, "The same applies to m3.") || !strings.Contains(folded[1].Text, "CORRUPT") {
+		t.Errorf("%+v", folded)
+	}
+}
+
+func TestOldFindingsSayTheirAge(t *testing.T) {
+	f := Three().SlowFor(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
+	if got := f.Sentence(Now); got != "Last seen 4 minutes ago: The disk is slow." {
+		t.Error(got)
+	}
+}
+
+func TestKnownDefectIsNamedWithItsSymptom(t *testing.T) {
+	corrupt := Alarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt})
+	for version, want := range map[string]bool{"3.5.5": true, "3.7.3": false} {
+		f := Of(corrupt, Runs(version)).Findings()[0]
+		if got := strings.Contains(fmt.Sprint(f.Figures), "different revisions. Fixed in 3.5.6"); f.ID != check.AlarmActive || got != want {
+			t.Errorf("%s: %+v", version, f)
+		}
+	}
+}
+
+func TestStates(t *testing.T) {
+	for want, c := range map[string]Cluster{
+		"healthy map[m1:healthy m2:healthy]":                          Of(Well, Learner),
+		"degraded map[m1:healthy m2:healthy m3:unhealthy]":            Of(Well, Well, Leaderless),
+		"degraded map[m1:healthy m2:degraded m3:healthy]":             Of(Well, Holds(0.85*GiB), Well),
+		"degraded map[4:degraded m1:healthy m2:healthy m3:healthy]":   Of(Well, Well, Well, Unstarted),
+		"unknown map[m1:unknown m2:unhealthy m3:unhealthy]":           Of(Waits(time.Second), Killed, Killed),
+		"unknown map[m1:healthy m2:unknown m3:unknown]":               Of(Well, Unasked, Unasked),
+		"unhealthy map[m1:degraded m2:unhealthy m3:unhealthy]":        Of(Leaderless, Killed, Killed),
+		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Well, Holds(0.97*GiB), Well),
+		"unhealthy map[m1:unknown]":                                   Of(Alarms(cluster.Alarm{Type: cluster.Corrupt})),
+		"healthy map[m1:healthy m2:healthy m3:healthy]":               Three().SlowFor(0, cause.Disk, "m2", ""),
+		"healthy map[m1:healthy m2:healthy m3:healthy m4:healthy]":    Of(Well, Well, Well, Runs("3.4.44")),
+		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Well, Well, Waits(5*time.Second)),
+		"degraded map[m1:healthy m2:healthy m3:healthy m4:unhealthy]": Of(Well, Well, Well, Killed),
+	} {
+		if h := c.Judged().Health; fmt.Sprint(h.State, " ", h.Members) != want {
+			t.Errorf("%s %v, want %s", h.State, h.Members, want)
+		}
+	}
+}
+
+// Whatever the members do, no symptom comes before its cause, nothing is lost but a needless
+// "unknown", and a cluster is not healthy while something essential is unknown.
+func TestRandomClusters(t *testing.T) {
+	random := suite.Random(t)
+	states := []Member{
+		Well, Well, Well, Killed, Fails(timeout), Fails(cluster.ReasonAuth), Fails(cluster.ReasonTLS), Leaderless, Waits(time.Second),
+		Waits(5 * time.Second), Unstarted, Unasked, Stray, Learner, Holds(GiB), Runs("3.5.2"), Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}),
+	}
+	ports, kinds := []cluster.Reason{"", refused, timeout}, []cause.Kind{cause.Disk, cause.Network, cause.Writes, cause.Unknown}
+
+	for range 500 {
+		members := make([]Member, 1+random.IntN(5))
+		for i := range members {
+			members[i] = states[random.IntN(len(states))]
+		}
+		c := Of(members...).PeerPorts(ports[random.IntN(3)], ports[random.IntN(3)]).SlowFor(0, kinds[random.IntN(len(kinds))], "m1", "")
+
+		view := c.Judged()
+		expectOrder(t, view.Health)
+		expectNoFalseHealth(t, view.Health, &view.Verdict)
+		if steps := check.Plan(c.Findings()); view.Health.State != cluster.Healthy && len(steps) == 0 {
+			t.Errorf("no step for %s", outline(view.Health.Findings))
+		}
+	}
+}
+
+func expectOrder(t *testing.T, h check.Health) {
+	t.Helper()
+	for i, f := range h.Findings {
+		causeIsAbove := slices.ContainsFunc(h.Findings[:i], func(c check.Finding) bool { return c.ID == f.ExplainedBy })
+		if f.ExplainedBy != "" && !causeIsAbove || i > 0 && h.Findings[i-1].Remark && !f.Remark {
+			t.Errorf("%s is out of place in %s", f.ID, outline(h.Findings))
+		}
+	}
+	if again := check.Conclude(h.Findings); !reflect.DeepEqual(again, h.Findings) {
+		t.Errorf("%s becomes %s", outline(h.Findings), outline(again))
+	}
+}
+
+func expectNoFalseHealth(t *testing.T, h check.Health, v *cluster.Verdict) {
+	t.Helper()
+	allWell := v.Up && cluster.IsTrue(v.HasQuorum) && v.FailureTolerance.OK
+	for _, m := range v.Members {
+		allWell = allWell && cluster.IsTrue(m.Up)
+		if h.Members[m.Label] == cluster.Healthy && !cluster.IsTrue(m.Up) {
+			t.Errorf("%s is healthy, although up is %v", m.Label, m.Up)
+		}
+	}
+
+	if healthy := h.State == cluster.Healthy; healthy && !allWell || healthy != (len(h.Reasons()) == 0) {
+		t.Errorf("%s with %s", h.State, outline(h.Findings))
+	}
+}

@@ -1,0 +1,309 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Versions is about the releases of etcd and of Kubernetes that run.
+const Versions Subject = "Versions"
+
+// The entries on versions.
+const (
+	ReleaseLosesData    ID = "release_loses_data"
+	VersionSkew         ID = "version_skew"
+	DowngradeOpen       ID = "downgrade_open"
+	VersionUnsupported  ID = "version_unsupported"
+	KnownDefect         ID = "known_defect"
+	KubernetesSkew      ID = "kubernetes_skew"
+	TooOldForKubernetes ID = "too_old_for_kubernetes"
+)
+
+var versions = subject{name: Versions, detectors: []func(*search){findVersions}, checks: []Check{
+	{
+		ID: ReleaseLosesData, Meaning: "A member runs a release that etcd's maintainers advise against.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Steps: fixed("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
+	},
+	{
+		ID: VersionSkew, Meaning: "Members run different versions.", Needs: []Source{ClientAPI, Log}, Alert: "EtcdVersionSkew",
+		Steps: fixed("Bring all members to one version, by one minor version at a time."),
+	},
+	{
+		ID: DowngradeOpen, Meaning: "A downgrade is enabled.", Needs: []Source{ClientAPI}, Alert: "EtcdDowngradeOpen",
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			return do("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
+		},
+	},
+	{
+		ID: VersionUnsupported, Meaning: "A minor version gets no fixes any more.", Needs: []Source{ClientAPI, Log}, Steps: upgrade,
+	},
+	{
+		ID: KnownDefect, Meaning: "A release has a known bug that can lose or leak data, or stall clients.", Needs: []Source{ClientAPI, Log},
+		Limits: "The list of bugs is of " + ReleasesAsOf + ".", Steps: upgrade,
+	},
+	{
+		ID: KubernetesSkew, Meaning: "API servers of different versions of Kubernetes use the cluster.", Needs: []Source{MemberMetrics},
+		Steps: fixed("Bring all API servers to one version."),
+	},
+	{
+		ID: TooOldForKubernetes, Meaning: "The API servers require a newer release of etcd.", Needs: []Source{MemberMetrics}, Steps: upgrade,
+	},
+}}
+
+var upgrade = fixed("Upgrade the members one at a time, first to the newest release of their minor version.")
+
+// Running is a member with its version, as it has reported or logged it.
+type Running struct{ Member, Version string }
+
+// group is the members that run the same release.
+type group struct {
+	release cluster.Release
+	members []string
+}
+
+// running returns the members that have answered.
+func (e *Evidence) running() (all []Running) {
+	for i := range e.Verdict.Members {
+		if m := &e.Verdict.Members[i]; m.Status != nil {
+			all = append(all, Running{m.Label, m.Status.Version})
+		}
+	}
+	return all
+}
+
+// releases returns the releases that the members run, the oldest first.
+func releases(running []Running) (all []group) {
+	for _, m := range running {
+		r, ok := cluster.ParseRelease(m.Version)
+		if !ok {
+			continue
+		}
+
+		at := slices.IndexFunc(all, func(g group) bool { return g.release == r })
+		if at < 0 {
+			at = len(all)
+			all = append(all, group{release: r})
+		}
+		all[at].members = append(all[at].members, m.Member)
+	}
+
+	slices.SortFunc(all, func(a, b group) int { return a.release.Compare(b.release) })
+	return all
+}
+
+// OfReleases returns what is known about the releases that these members run, whichever source says so.
+func OfReleases(running []Running, source Source) []Finding {
+	all := releases(running)
+	found := slices.Concat(mixed(all), unsupported(all), defects(all))
+	for i := range found {
+		found[i].Source = source
+	}
+	return found
+}
+
+func findVersions(s *search) {
+	running := s.running()
+	for _, g := range releases(running) {
+		if !slices.ContainsFunc(Defects, func(d Defect) bool { return d.Urgent && d.FixedIn(g.release).OK }) {
+			continue
+		}
+		for _, m := range g.members {
+			s.add(ReleaseLosesData, cluster.Warning, m,
+				"Member %s runs etcd %s, which can lose data: upgrade it now, to %s or later.", m, g.release, UpgradesFrom(g.release)[0].To)
+		}
+	}
+
+	if members := s.downgrading(); len(members) > 0 {
+		f := s.add(DowngradeOpen, cluster.Warning, "", "A downgrade is enabled. Until it is finished or cancelled (etcdctl downgrade cancel), "+
+			"the cluster works like the older version, and new members can join only with that one.")
+		f.Members, f.Link = members, DowngradeGuide
+	}
+	s.found = append(s.found, OfReleases(running, ClientAPI)...)
+	findKubernetesSkew(s, running)
+}
+
+// downgrading returns the members that report an enabled downgrade.
+func (e *Evidence) downgrading() (members []string) {
+	for i := range e.Verdict.Members {
+		if m := &e.Verdict.Members[i]; m.Status != nil && cluster.IsTrue(m.Status.DowngradeEnabled) {
+			members = append(members, m.Label)
+		}
+	}
+	return members
+}
+
+// mixed returns what an unfinished upgrade means.
+func mixed(all []group) []Finding {
+	if len(all) < 2 {
+		return nil
+	}
+
+	oldest, newest := all[0].release, all[len(all)-1].release
+	f := Finding{
+		ID: VersionSkew, Severity: cluster.Info, Link: guide + "upgrading-etcd/",
+		Text: fmt.Sprintf("Members run different versions, from %s to %s. Finish the upgrade.", oldest, newest),
+	}
+	if newest[0] != oldest[0] || newest[1] > oldest[1]+1 {
+		f.Severity = cluster.Critical
+		f.Text = fmt.Sprintf("Members run versions that cannot work together, from %s to %s: an upgrade skipped a minor version.", oldest, newest)
+	}
+
+	for _, g := range all {
+		f.Members = append(f.Members, g.members...)
+	}
+	return []Finding{f}
+}
+
+// unsupported returns the minor versions that get no fixes.
+func unsupported(all []group) (found []Finding) {
+	for i, g := range all {
+		switch ended := SupportEnded(g.release); {
+		case ended == "":
+		case i > 0 && all[i-1].release.Minor() == g.release.Minor():
+			found[len(found)-1].Members = append(found[len(found)-1].Members, g.members...)
+		default:
+			found = append(found, Finding{
+				ID: VersionUnsupported, Severity: cluster.Info, Members: slices.Clone(g.members), Link: "https://etcd.io/docs/latest/op-guide/versioning/",
+				Text: fmt.Sprintf("etcd %d.%d has not been supported since %s.", g.release[0], g.release[1], ended),
+			})
+		}
+	}
+	return found
+}
+
+// defects returns the known bugs of the releases, once for each release that fixes them.
+func defects(all []group) (found []Finding) {
+	for _, d := range Defects {
+		var last cluster.Release
+		for _, g := range all {
+			fixed, affected := d.FixedIn(g.release).Get()
+			if !affected {
+				continue
+			}
+
+			if fixed != last {
+				last, found = fixed, append(found, d.finding(fixed))
+			}
+			found[len(found)-1].Members = append(found[len(found)-1].Members, g.members...)
+		}
+	}
+	return found
+}
+
+func (d Defect) finding(fixed cluster.Release) Finding {
+	f := Finding{ID: KnownDefect, Severity: cluster.Warning, Text: d.Text + " Fixed in " + fixed.String() + ".", Link: d.Link, mayCause: d.MayCause}
+	if d.Urgent {
+		f.Severity, f.Text = cluster.Critical, f.Text+" Upgrade now."
+	}
+	return f
+}
+
+// knownDefects returns a figure for each bug of the releases that can lead to the finding. That a
+// release has the bug is no proof that it has struck, so it does not become the cause.
+func knownDefects(f Finding, all []Finding) (figures []string) {
+	symptom := f.ID
+	if f.ID == AlarmActive && f.Detail == cluster.Corrupt {
+		symptom = DataInconsistent
+	}
+
+	for _, d := range all {
+		if slices.Contains(d.mayCause, symptom) {
+			figures = append(figures, fmt.Sprintf("A known bug in the release of %s can cause this: %s %s", display.List(d.Members), d.Text, d.Link))
+		}
+	}
+	return figures
+}
+
+// busy is how many requests per second the clients of one version must make to be taken for API
+// servers, rather than for an occasional backup or etcdctl.
+const busy = 0.5
+
+// APIServers are API servers of Kubernetes with the same version of etcd's library.
+type APIServers struct {
+	Client     string   `json:"client_version"` // of the library, such as 3.5
+	Kubernetes string   `json:"kubernetes"`     // the versions that have it, such as 1.22 to 1.33
+	Members    []string `json:"members"`        // of etcd, that they use
+
+	etcd cluster.Release
+}
+
+// APIServers returns those that use the cluster, the oldest first, as far as the version of their
+// library reveals them. It is empty, not nil, if Kubernetes does not use the cluster.
+func (e *Evidence) APIServers() []APIServers {
+	all := []APIServers{}
+	if !cluster.IsTrue(e.Kubernetes) {
+		return all
+	}
+
+	for i := range e.Verdict.Members {
+		m := &e.Verdict.Members[i]
+		for _, r := range e.Clients[m.ID] {
+			k, known := KubernetesOf(r.Name).Get()
+			if !known || r.PerSecond < busy {
+				continue
+			}
+
+			at := slices.IndexFunc(all, func(s APIServers) bool { return s.Client == r.Name })
+			if at < 0 {
+				at = len(all)
+				all = append(all, APIServers{Client: r.Name, Kubernetes: k.Versions, etcd: k.Etcd})
+			}
+			all[at].Members = append(all[at].Members, m.Label)
+		}
+	}
+
+	slices.SortFunc(all, func(a, b APIServers) int { return a.etcd.Compare(b.etcd) })
+	return all
+}
+
+// findKubernetesSkew reports what is wrong between the API servers, and between them and etcd.
+func findKubernetesSkew(s *search, running []Running) {
+	servers := s.APIServers()
+	if len(servers) > 1 {
+		var versions, members []string
+		for _, k := range servers {
+			versions, members = append(versions, k.Kubernetes), append(members, k.Members...)
+		}
+		slices.Sort(members)
+
+		f := s.add(KubernetesSkew, cluster.Info, "", "API servers of different versions use this cluster, to judge by their etcd library: "+
+			"Kubernetes %s. Finish the upgrade.", strings.Join(versions, " and "))
+		f.Members, f.Link = slices.Compact(members), "https://kubernetes.io/releases/version-skew-policy/"
+	}
+	if len(servers) == 0 || servers[len(servers)-1].etcd.Compare(cluster.Release{3, 6}) < 0 {
+		return
+	}
+
+	var old []string
+	for _, g := range releases(running) {
+		if g.release.Compare(LeastForKubernetes) < 0 {
+			old = append(old, g.members...)
+		}
+	}
+	if len(old) > 0 {
+		f := s.add(TooOldForKubernetes, cluster.Warning, "", "Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
+		f.Members, f.Link = old, "https://github.com/kubernetes/kubernetes/blob/master/cmd/kubeadm/app/constants/constants.go"
+	}
+}
+
+// Upgrades returns the way from the oldest release that runs to the newest version. There is none
+// during a downgrade.
+func (e *Evidence) Upgrades() []Upgrade {
+	all, servers := releases(e.running()), e.APIServers()
+	if len(all) == 0 || len(e.downgrading()) > 0 {
+		return nil
+	}
+
+	steps := UpgradesFrom(all[0].release)
+	for i, u := range steps {
+		if k, known := KubernetesWith(u.To).Get(); known && len(servers) > 0 && k.Etcd.Compare(servers[0].etcd) > 0 {
+			steps[i].Text = strings.TrimSpace(fmt.Sprintf("%s This version comes with Kubernetes %s; the API servers here are of %s.",
+				u.Text, k.Versions, servers[0].Kubernetes))
+		}
+	}
+	return steps
+}

@@ -1,0 +1,35 @@
+package operator
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+// A condition names every finding, and has the first step of the first fault, as the other faces do.
+func TestConditionShowsFindings(t *testing.T) {
+	for _, e := range checktest.Examples {
+		findings := e.Cluster.Findings()
+		body, err := json.Marshal(map[string]any{"findings": findings})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var report clusterReport
+		if err := json.Unmarshal(body, &report); err != nil {
+			t.Fatal(err)
+		}
+
+		wanted := []string{string(e.ID)}
+		if faults, _ := check.Split(findings); len(faults) > 0 {
+			wanted = append(wanted, check.Plan(faults)[0].String())
+		}
+		for _, want := range wanted {
+			if got := report.message(); !strings.Contains(got, want) {
+				t.Errorf("%s: no %q in %q", e.ID, want, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package page
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+// findingsPart has the findings about a cluster, each where the page shows it.
+type findingsPart struct {
+	Faults   []findingRow   // at the top
+	Steps    []display.Step // for all of them together
+	Remarks  []findingRow   // below the history
+	Versions []findingRow   // with the upgrades
+}
+
+// findingRow is a finding in a list.
+type findingRow struct {
+	check.Finding
+	Sentence string // its text, as it stands among others
+	Lasts    string // for how long; "" if that is unknown
+	Help     string // the name of the runbook that this server shows; "" if there is none
+}
+
+func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time) findingsPart {
+	faults, remarks := check.Split(advised)
+	part := findingsPart{Faults: findingRows(faults, events, now), Steps: check.Plan(faults)}
+
+	for _, row := range findingRows(remarks, events, now) {
+		if diagnose.AboutVersions(row.Finding) {
+			part.Versions = append(part.Versions, row)
+		} else {
+			part.Remarks = append(part.Remarks, row)
+		}
+	}
+	return part
+}
+
+func findingRows(findings []check.Finding, events []store.Event, now time.Time) (rows []findingRow) {
+	for _, f := range check.Folded(findings) {
+		row := findingRow{Finding: f, Sentence: f.Sentence(now), Help: runbookOf(check.RunbookName(f.ID.Check().Runbook))}
+		if !f.Remark && f.Ended.IsZero() {
+			row.Lasts = since(f, events, now)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// runbookOf returns the name of an alert's runbook, "" if there is none.
+func runbookOf(alert string) string {
+	if slices.Contains(docs.Runbooks(), alert) {
+		return alert
+	}
+	return ""
+}

@@ -1,0 +1,175 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// Member is one member of the cluster.
+type Member struct {
+	Name    string              `json:"name"`
+	ID      string              `json:"id"`
+	Role    string              `json:"role"` // leader, follower or learner; voter if it does not answer
+	Health  cluster.HealthState `json:"health"`
+	Version string              `json:"version,omitempty"`
+
+	DatabaseSize  *float64 `json:"database_size_bytes"`
+	DatabaseInUse *float64 `json:"database_in_use_bytes"`
+	Quota         *float64 `json:"quota_bytes"`           // -1 for no limit
+	Memory        *float64 `json:"resident_memory_bytes"` // includes the parts of the database that are mapped
+
+	Lag         *uint64  `json:"raft_lag_entries"`
+	WALFsync    *Slow    `json:"wal_fsync_p99"`
+	Commit      *Slow    `json:"backend_commit_p99"`
+	ReadMedian  *float64 `json:"read_median_seconds"` // of linearizable reads
+	ReadSlowest *float64 `json:"read_slowest_seconds"`
+	Alarms      []string `json:"alarms,omitempty"`
+}
+
+// Slow is a 99th percentile.
+type Slow struct {
+	Seconds float64 `json:"seconds"`
+	// SinceStart: there was too little activity to measure, so the value covers the whole time
+	// since the member started.
+	SinceStart bool `json:"since_start"`
+}
+
+func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) Member {
+	out := Member{Name: m.Label, ID: m.ID.String(), Role: "voter", Health: health, Lag: m.Lag.Ptr()}
+	for _, kind := range m.Raised() {
+		out.Alarms = append(out.Alarms, cluster.SafeLabel(kind))
+	}
+	if st := m.Status; st != nil {
+		out.Version, out.Role = cluster.SafeLabel(st.Version), "follower"
+		out.DatabaseSize, out.DatabaseInUse = number(st.DBSize), number(st.DBInUse)
+	}
+	switch {
+	case m.Learner:
+		out.Role = "learner"
+	case m.ID == e.Verdict.Leader.Leader:
+		out.Role = "leader"
+	}
+
+	if q, ok := e.Quotas[m.ID]; ok {
+		if math.IsInf(q.Bytes, 1) {
+			q.Bytes = -1
+		}
+		out.Quota = &q.Bytes
+	}
+
+	disk, digest := e.Disks[m.ID], e.Digests[m.ID]
+	out.Memory = digest.Value(cluster.DigestResidentMemory).Ptr()
+	out.WALFsync = slow(disk.WALFsync, digest.SinceStart(0.99, cluster.DigestWALFsync))
+	out.Commit = slow(disk.BackendCommit, digest.SinceStart(0.99, cluster.DigestBackendCommit))
+
+	if reads := e.Reads[m.ID]; reads.Count > 0 {
+		if median, ok := reads.Quantiles[0.5]; ok {
+			out.ReadMedian = &median
+		}
+		out.ReadSlowest = &reads.Max
+	}
+	return out
+}
+
+func number(v cluster.Opt[int64]) *float64 {
+	return cluster.Map(v, func(n int64) float64 { return float64(n) }).Ptr()
+}
+
+// slow returns the measured disk latency or, if there was too little activity, that since the member started.
+func slow(measured, sinceStart cluster.Opt[float64]) *Slow {
+	if seconds, known := measured.Get(); known {
+		return &Slow{Seconds: seconds}
+	}
+	if seconds, known := sinceStart.Get(); known {
+		return &Slow{Seconds: seconds, SinceStart: true}
+	}
+	return nil
+}
+
+// String formats the value, with an asterisk if it covers the time since the member started.
+func (s *Slow) String() string {
+	switch {
+	case s == nil:
+		return unknown
+	case s.SinceStart:
+		return display.Seconds(s.Seconds) + "*"
+	}
+	return display.Seconds(s.Seconds)
+}
+
+func (r Report) memberSection() display.Section {
+	s := display.Section{Title: "Members"}
+	if len(r.Members) == 0 {
+		return s
+	}
+
+	s.Table = MemberTable(r)
+	s.Items = []display.Item{{Text: "read: median latency of linearizable reads; fsync, commit: 99th percentile disk latency, or - with fewer than 100 syncs"}}
+	sinceStart := func(s *Slow) bool { return s != nil && s.SinceStart }
+	if slices.ContainsFunc(r.Members, func(m Member) bool { return sinceStart(m.WALFsync) || sinceStart(m.Commit) }) {
+		s.Items = append(s.Items, display.Item{Text: "* since the member started, because there was too little activity during the diagnosis"})
+	}
+	return s
+}
+
+// MemberTable is a table with a header row and one row for each member.
+func MemberTable(r Report) [][]string {
+	rows := [][]string{{"member", "health", "role", "version", "read", "fsync", "commit", "database", "memory"}}
+	for _, m := range r.Members {
+		database := size(m.DatabaseSize)
+		if m.DatabaseSize != nil && m.Quota != nil && *m.Quota > 0 {
+			database += " of " + size(m.Quota)
+		}
+		rows = append(rows, []string{
+			m.Name, string(m.Health), m.Role, cmp.Or(m.Version, unknown),
+			duration(m.ReadMedian), m.WALFsync.String(), m.Commit.String(), database, size(m.Memory),
+		})
+	}
+	return rows
+}
+
+// Details is a table with all values of a member, one per row, without a header row.
+func Details(m Member) [][]string {
+	lag, quota := unknown, size(m.Quota)
+	if m.Lag != nil {
+		lag = fmt.Sprintf("%d entries", *m.Lag)
+	}
+	if m.Quota != nil && *m.Quota < 0 {
+		quota = "no limit"
+	}
+
+	return [][]string{
+		{"ID", m.ID},
+		{"role", m.Role},
+		{"version", cmp.Or(m.Version, unknown)},
+		{"alarms", cmp.Or(strings.Join(m.Alarms, ", "), unknown)},
+		{"database", size(m.DatabaseSize)},
+		{"database in use", size(m.DatabaseInUse)},
+		{"quota", quota},
+		{"memory", size(m.Memory)},
+		{"raft lag", lag},
+		{"WAL fsync, p99", m.WALFsync.String()},
+		{"backend commit, p99", m.Commit.String()},
+		{"linearizable read, median", duration(m.ReadMedian)},
+		{"linearizable read, slowest", duration(m.ReadSlowest)},
+	}
+}
+
+const unknown = "-"
+
+func size(bytes *float64) string       { return formatOrUnknown(bytes, display.Bytes) }
+func duration(seconds *float64) string { return formatOrUnknown(seconds, display.Seconds) }
+
+func formatOrUnknown(v *float64, format func(float64) string) string {
+	if v == nil {
+		return unknown
+	}
+	return format(*v)
+}

@@ -1,0 +1,142 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+// Released JSON has a list of its own for each sort of finding. This file derives those lists from
+// the findings, for diagnose and for the API.
+
+// Reason is one thing that keeps the cluster from being healthy.
+type Reason struct {
+	Code     check.ID         `json:"code"`
+	Severity cluster.Severity `json:"severity"`
+	Member   string           `json:"member,omitempty"`
+	Text     string           `json:"text"`
+	Runbook  string           `json:"runbook,omitempty"` // name for etcd-monitor render runbook
+}
+
+func reasonsOf(h check.Health) []Reason {
+	all := []Reason{}
+	for _, f := range h.Reasons() {
+		all = append(all, Reason{Code: f.ID, Severity: f.Severity, Member: f.Member, Text: f.Text, Runbook: f.ID.Check().Alert})
+	}
+	return all
+}
+
+// Cause is a probable cause of a cluster that is slow, stalls or loses its leader.
+type Cause struct {
+	ID      check.ID     `json:"id"`
+	Kind    cause.Kind   `json:"kind"`
+	Member  string       `json:"member"` // "" for the whole cluster
+	Text    string       `json:"text"`
+	Symptom string       `json:"symptom"` // what it explains
+	Time    time.Time    `json:"time"`    // when it was last seen
+	Figures []string     `json:"figures"`
+	Next    display.Step `json:"next"`
+}
+
+// CausesOf returns the probable causes that are among the advised findings, the most probable first.
+// It is empty, not nil, if the cluster was not slow.
+func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
+	all := []Cause{}
+	if v.Cause == nil {
+		return all
+	}
+
+	for _, c := range v.Cause.Findings {
+		id := check.OfCause(c.Kind)
+		i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.ID == id && f.Member == c.Member && f.Source != check.Log })
+		if i < 0 {
+			continue // The cause is not unknown, because another finding bears on it.
+		}
+
+		all = append(all, Cause{
+			ID: id, Kind: c.Kind, Member: c.Member, Text: c.Text, Symptom: v.Cause.Symptom, Time: v.Cause.At.UTC().Truncate(time.Second),
+			Figures: append([]string{}, c.Figures...), Next: findings[i].Steps[0],
+		})
+	}
+	return all
+}
+
+// VersionFinding is something to know about the versions that run.
+type VersionFinding struct {
+	ID       check.ID         `json:"id"`
+	Severity cluster.Severity `json:"severity"` // critical, warning or info
+	Members  []string         `json:"members"`
+	Text     string           `json:"text"`
+	Link     string           `json:"link"`
+}
+
+// AboutVersions reports whether a finding is listed with the upgrades.
+func AboutVersions(f check.Finding) bool {
+	return f.ID.Check().Subject == check.Versions && !f.ID.Has(check.DecidesHealth)
+}
+
+// VersionsOf returns the findings about versions, the worst first. It is empty, not nil, if there are none.
+func VersionsOf(findings []check.Finding) []VersionFinding {
+	all := []VersionFinding{}
+	for _, f := range those(findings, AboutVersions) {
+		all = append(all, VersionFinding{ID: f.ID, Severity: f.Severity, Members: f.Members, Text: f.Text, Link: f.Link})
+	}
+
+	slices.SortStableFunc(all, func(a, b VersionFinding) int { return a.Severity.Compare(b.Severity) })
+	return all
+}
+
+// Upgrade is a step to a newer version of etcd. None can be skipped.
+type Upgrade struct {
+	To   string `json:"to"` // or a later release of the same minor version
+	Text string `json:"text"`
+	Link string `json:"link"`
+}
+
+// UpgradesOf returns the way to the newest version. It is empty, not nil, if there is none.
+func UpgradesOf(e *check.Evidence) []Upgrade {
+	all := []Upgrade{}
+	for _, u := range e.Upgrades() {
+		all = append(all, Upgrade{To: u.To.String(), Text: u.Text, Link: u.Link})
+	}
+	return all
+}
+
+// addLists fills the lists of mismatches and steps from the findings of the report.
+func (r *Report) addLists() {
+	r.Access, r.Advice = []display.Step{}, []display.Step{}
+	var next []check.Finding
+	for _, f := range r.Findings {
+		if f.Mismatch() {
+			r.CertificateMismatches = append(r.CertificateMismatches, f.Text)
+		}
+
+		switch subject := f.ID.Check().Subject; {
+		case subject == check.Access:
+			r.Access = append(r.Access, f.Steps...)
+		case !f.Remark, f.Mismatch(), subject == check.Backup:
+			next = append(next, f)
+		case subject != check.Causes && !AboutVersions(f) && f.Source != check.Log:
+			r.Advice = append(r.Advice, asAdvice(f))
+		}
+	}
+	r.Next = check.Plan(next)
+}
+
+// asAdvice joins a remark and its first step.
+func asAdvice(f check.Finding) display.Step {
+	if len(f.Steps) == 0 {
+		return display.Step{Text: f.Text, Commands: []string{}}
+	}
+	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].Commands}
+}
+
+func those(findings []check.Finding, are func(check.Finding) bool) []check.Finding {
+	return slices.DeleteFunc(slices.Clone(findings), func(f check.Finding) bool { return !are(f) })
+}

@@ -1,0 +1,169 @@
+package checktest
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
+
+type values = map[string]float64
+
+func ledBy2(a *cluster.Answer, _ *cluster.ListedMember) {
+	a.Status.Leader, a.Status.Term, a.Read.Term = 2, 3, 3
+}
+
+func ofAnotherCluster(a *cluster.Answer, _ *cluster.ListedMember) {
+	a.Last.Cluster, a.Status.ClusterID, a.Read.From.Cluster, a.Status.Leader = 0xc2, 0xc2, 0xc2, a.Status.MemberID
+}
+
+func kine(a *cluster.Answer, l *cluster.ListedMember) {
+	Stray(a, l)
+	a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonInvalid, Text: cluster.NoIdentity}
+}
+
+func atRevision(revision int64) Member {
+	return func(a *cluster.Answer, _ *cluster.ListedMember) {
+		a.Status.Revision, a.Read.Revision = cluster.Known(revision), cluster.Known(revision)
+	}
+}
+
+func withoutList() Cluster {
+	o := Observed(Well)
+	o.Lists, o.Remembered = nil, nil
+	return From(o)
+}
+
+func differentHashes(v *fleet.View) {
+	v.Hash = &fleet.HashReport{At: Now, Mismatch: cluster.Known(true)}
+}
+
+func hashDenied(v *fleet.View) {
+	v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Member: "m1", Reason: cluster.ReasonDenied}}
+}
+
+func lowerRevision(member cluster.ID) func(*fleet.View) {
+	return func(v *fleet.View) {
+		v.Mark.Findings = []cluster.RevisionFinding{{Member: member, Revision: 50, Expected: 500, First: Now, Last: Now}}
+	}
+}
+
+// unconfirmedRevision is a cluster that was at revision 500, and is not asked again about its 50.
+func unconfirmedRevision() Cluster {
+	o := Observed(Well, Well, Well)
+	c, before := From(o), cluster.RevisionMark{Cluster: clusterID, Revision: 500}
+
+	round := before.Check(o, &c.Verdict)
+	round.Passes = append(round.Passes, nil)
+	c.Mark, _ = before.Next(&round, Now)
+	return c
+}
+
+// Grows lets the database of a member grow.
+func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
+	return func(v *fleet.View) {
+		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond}}
+	}
+}
+
+// Compacted is a cluster of Kubernetes whose members started that long ago, and have not compacted it since.
+func Compacted(ago time.Duration) Cluster {
+	start := float64(Now.Add(-ago).Unix())
+	return Three().Metrics(1, values{cluster.DigestStartTime: start, cluster.DigestLastCompaction: start}).With(func(v *fleet.View) {
+		v.Kubernetes = cluster.Known(true)
+		v.Usage = map[cluster.ID]fleet.Usage{1: {Methods: []cluster.Rate{{Name: "KV/Txn", PerSecond: 5}}}}
+	})
+}
+
+// SlowP99 is the 99th percentile of SlowSyncs, in seconds.
+const SlowP99 = 0.384
+
+func slowHistogram(name string) cluster.DigestHistogram {
+	return cluster.DigestHistogram{Name: name, Count: 1000, Sum: 10, Buckets: []cluster.DigestBucket{
+		{Upper: 0.128, Count: 980}, {Upper: 0.256, Count: 980}, {Upper: 0.512, Count: 1000},
+	}}
+}
+
+// SlowSyncs is a cluster in which m2 has slow WAL fsyncs or backend commits.
+func SlowSyncs(histogram string) Cluster {
+	return Three().Metrics(2, nil, slowHistogram(histogram)).With(func(v *fleet.View) {
+		d := v.Digests[0].Digest
+		v.Disks = map[cluster.ID]cluster.Disk{2: {
+			WALFsync: d.SinceStart(0.99, cluster.DigestWALFsync), BackendCommit: d.SinceStart(0.99, cluster.DigestBackendCommit),
+		}}
+	})
+}
+
+// Stalled lets m2 have stalls that ended so many seconds ago, the oldest first.
+func Stalled(why cluster.StallCause, length time.Duration, ago ...time.Duration) func(*fleet.View) {
+	var stalls fleet.Stalls
+	for _, seconds := range ago {
+		stalls.Last = cluster.Stall{Member: 2, Cause: why, Length: length, Ended: Now.Add(-seconds * time.Second), Fsyncs: cluster.Known(1)}
+		stalls.Recent = append(stalls.Recent, stalls.Last)
+	}
+	return func(v *fleet.View) { v.Stalls = map[cluster.ID]fleet.Stalls{2: stalls} }
+}
+
+// ReadsTake lets so many linearizable reads through these members take so many seconds.
+func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) {
+	return func(v *fleet.View) {
+		for _, m := range members {
+			latency := cluster.LatencyOf(slices.Repeat([]float64{seconds}, reads))
+			v.Latency = append(slices.Clip(v.Latency), fleet.Latency{Member: m, Op: "read_linearizable", Latency: latency})
+		}
+	}
+}
+
+// Expires is a cluster with a certificate that expires after that time.
+func Expires(in time.Duration) Cluster {
+	return Three().Presents(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
+}
+
+// PeerCertificate is that of a host, from a CA with that key.
+func PeerCertificate(host, keyID string) cluster.Certificate {
+	return cluster.Certificate{Kind: "peer", Endpoint: "https://" + host + ":2380", Subject: "CN=" + host, Issuer: "CN=ca", IssuerKeyID: keyID}
+}
+
+var (
+	copiedCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m1", MissingName: "m2", Names: "m1"}
+	serverCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m2", NotForClients: true}
+)
+
+// ForKubernetes returns the cluster with API servers that have these versions of etcd's library.
+func ForKubernetes(c Cluster, libraries ...string) Cluster {
+	var rates []cluster.Rate
+	for _, version := range libraries {
+		rates = append(rates, cluster.Rate{Name: version, PerSecond: 8})
+	}
+	c.Kubernetes = cluster.Known(true)
+	return c.Requests(1, rates...)
+}
+
+func slowWatchers(v *fleet.View) {
+	v.Usage = map[cluster.ID]fleet.Usage{2: {SlowWatchers: cluster.Known(3.0)}}
+}
+
+// Watched is a cluster whose members have so many watchers.
+func Watched(m1, m2, m3 float64) Cluster {
+	c := Three()
+	for i, watchers := range []float64{m1, m2, m3} {
+		c = c.Requests(cluster.ID(i+1)).Metrics(cluster.ID(i+1), values{cluster.DigestWatchers: watchers})
+	}
+	return c
+}
+
+// BackedUp is a cluster with these backups.
+func BackedUp(b fleet.Backups) Cluster { return Three().With(func(v *fleet.View) { v.Backups = &b }) }
+
+// BackupOf is one backup of that age.
+func BackupOf(age time.Duration) fleet.Backups {
+	return fleet.Backups{OK: true, State: backup.State{Count: 1, Last: Now.Add(-age)}}
+}
+
+func endangeredBackup() fleet.Backups {
+	b := BackupOf(time.Hour)
+	b.Hazards = []backup.Hazard{{Text: "k3s counts our records as snapshots.", Backups: []string{"/backups/etcd-snapshot-1"}}}
+	return b
+}
