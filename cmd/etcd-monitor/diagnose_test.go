@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
 // diagnosis runs diagnose, and checks its exit code and report.
@@ -109,4 +111,18 @@ func TestDiagnoseExpired(t *testing.T) {
 // There is a report even if no endpoint responds.
 func TestDiagnoseNothing(t *testing.T) {
 	diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing listens on that port")
+}
+
+// The second member of a cluster was added and never started, which costs the quorum.
+func TestDiagnoseBeginsWithTheDeepestCause(t *testing.T) {
+	t.Parallel()
+	c := etcdtest.New(t, etcdtest.Options{Members: 1})
+	_, err := c.Client(t).MemberAdd(t.Context(), []string{"http://" + freeport.For(t)})
+	etcdtest.OK(t, err)
+
+	report := diagnosis(t, exitUnhealthy, "--endpoints="+c.Endpoints()[0])
+	why := regexp.MustCompile(`(?s)^[^\n]*\n\nWHY\n[^\n]*nothing listens at its peer URL.*\[member_unstarted\].*\[quorum_lost\].*NEXT STEPS.*\nMEMBERS`)
+	if !why.MatchString(report) || strings.Contains(report, "stopped answering") || strings.Contains(report, "cause is unknown") {
+		t.Error("the report does not lead from the peer port to the quorum")
+	}
 }

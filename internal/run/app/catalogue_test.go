@@ -127,8 +127,14 @@ func (r *trial) works(when string) {
 }
 
 // fails waits until the fault has made the oracle fail. From then on, no face may say healthy but
-// those that are blind to the fault, and the others must come to name one of the reasons.
+// those that are blind to the fault, and the others must come to begin with one of the reasons.
 func (r *trial) fails(when string, reasons []string, blind ...string) {
+	r.t.Helper()
+	r.failsBecause(when, reasons, reasons, blind...)
+}
+
+// failsBecause is fails for a fault whose first finding is one of the causes, and not its worst reason.
+func (r *trial) failsBecause(when string, causes, reasons []string, blind ...string) {
 	r.t.Helper()
 	r.until(when, func() string {
 		if r.oracle.Check() == nil {
@@ -141,14 +147,21 @@ func (r *trial) fails(when string, reasons []string, blind ...string) {
 	r.until(when, func() string {
 		all = r.observe(blind...)
 		for _, name := range []string{"API", "diagnose"} {
-			named := slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(all[name].text, reason) })
-			if !named && !slices.Contains(blind, name) {
-				return fmt.Sprintf("%s does not say %q, but %q", name, reasons, all[name].text)
+			switch f := all[name]; {
+			case slices.Contains(blind, name):
+			case !hasAny(f.text, reasons):
+				return fmt.Sprintf("%s does not say %q, but %q", name, reasons, f.text)
+			case !hasAny(f.first, causes):
+				return fmt.Sprintf("%s does not begin with %q, but with %q", name, causes, f.first)
 			}
 		}
 		return ""
 	})
-	r.t.Logf("%s: %s", when, all["API"].text)
+	r.t.Logf("%s: %s", when, all["diagnose"].first)
+}
+
+func hasAny(text string, parts []string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }
 
 // ctl runs a command of etcd-monitor ctl on the cluster.

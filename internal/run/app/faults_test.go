@@ -347,11 +347,11 @@ func memberWithoutData(r *trial) {
 
 func blackholeAndCrashes(r *trial) {
 	r.ok(r.e.Isolate(r.leader().Index(), etcdtest.Blackhole))
-	r.fails("the leader is cut off", []string{"partition_suspected", "member_unconfirmed"})
+	r.failsBecause("the leader is cut off", []string{"cut off"}, []string{"partition_suspected", "member_unconfirmed"})
 	r.e.Heal()
 
 	r.ok(errors.Join(r.e.Member(0).Kill(), r.e.Member(1).Kill()))
-	r.fails("two members have crashed", []string{"quorum_lost"})
+	r.failsBecause("two members have crashed", []string{"Nothing listens"}, []string{"quorum_lost"})
 	r.ok(errors.Join(r.e.Member(0).Launch(), r.e.Member(1).Launch()))
 	r.works("after they are back")
 	r.ok(r.oracle.WrongData())
@@ -360,7 +360,7 @@ func blackholeAndCrashes(r *trial) {
 func frozenLeader(r *trial) {
 	m := r.leader()
 	r.ok(m.Freeze())
-	r.fails("the leader is frozen", []string{"member_down", "stall", "slow"})
+	r.failsBecause("the leader is frozen", []string{"process hangs", "stalled"}, []string{"member_down", "stall", "slow"})
 
 	r.ok(m.Thaw())
 	r.works("after it has thawed")
@@ -372,5 +372,5 @@ func disksStandStill(r *trial) {
 	for _, m := range r.e.Members() {
 		r.ok(m.SlowDisk(10 * time.Minute))
 	}
-	r.fails("no fsync ends", []string{"quorum_lost", "stall", "slow"})
+	r.failsBecause("no fsync ends", []string{"disk"}, []string{"quorum_lost", "stall", "slow"})
 }

@@ -26,6 +26,7 @@ type judge struct {
 type face struct {
 	healthy bool
 	text    string // the reasons
+	first   string // the finding that a reader sees first
 	// onlySlow: all reasons are about speed. On a busy machine, they are true without any fault.
 	onlySlow bool
 }
@@ -81,10 +82,15 @@ type verdict struct {
 	State, Health string
 	Healthy       bool
 	Reasons       []struct{ Code, Message, Text string }
+	Findings      []struct{ ID, Text string }
 }
 
 func (v verdict) face() face {
 	f := face{healthy: v.Healthy || v.State == "healthy" || v.Health == "healthy"}
+	if len(v.Findings) > 0 {
+		f.first = v.Findings[0].ID + ": " + v.Findings[0].Text
+	}
+
 	f.onlySlow = len(v.Reasons) > 0
 	for _, r := range v.Reasons {
 		f.onlySlow = f.onlySlow && (strings.Contains(r.Code, "slow") || strings.Contains(r.Code, "stall"))

@@ -76,6 +76,10 @@ func backupSection(r Report) display.Section {
 	switch {
 	case l.State == BackupsNotChecked:
 		s.Items = []display.Item{{Text: "Their location did not answer in time, so nothing is known about them. Try a longer --duration."}}
+	case l.Error != nil:
+		s.Items = []display.Item{{Text: "They cannot be read: " + *l.Error}}
+	case l.Found != nil && l.Newest == nil:
+		s.Items = []display.Item{{Text: "None was found."}}
 	case l.Newest != nil:
 		s.Items = []display.Item{{Text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -91,10 +92,23 @@ func (s *Site) Find(output, expression string) string {
 }
 
 // Diagnose runs `etcd-monitor diagnose` with these flags, and returns its report, which must lead
-// to the runbook of the alert. That proves that the drill has caused the right fault.
+// to the runbook of the alert. That proves that the drill has caused the right fault. The report
+// must also begin with that fault, or with a cause of it.
 func (m *Machine) Diagnose(alert string, flags ...string) string {
 	m.site.T.Helper()
 	report := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s"}, flags...), " "))
 	m.site.Shows(report, "render runbook "+alert)
+
+	if first := firstFinding.FindStringSubmatch(report); first == nil || !leadsTo(check.ID(first[1]), alert) {
+		m.site.T.Errorf("the report does not begin with the fault of %s:\n%s", alert, report)
+	}
 	return report
+}
+
+var firstFinding = regexp.MustCompile(`\nWHY\n.* \[(\w+)\]\n`)
+
+// leadsTo reports whether a finding has that alert, or can cause one that has.
+func leadsTo(id check.ID, alert string) bool {
+	c := id.Check()
+	return c.Alert == alert || slices.ContainsFunc(c.Explains, func(effect check.ID) bool { return leadsTo(effect, alert) })
 }
