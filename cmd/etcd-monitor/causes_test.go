@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
-	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/incident"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -101,11 +101,11 @@ func findsCauses(t *testing.T, binary string, causes ...staged) {
 
 // explainsCauses checks that explain names the staged causes from the logs, and no others. It may miss
 // a lack of CPU time, which a log rarely shows.
-func explainsCauses(t *testing.T, logs, want []string) {
+func explainsCauses(t *testing.T, files, want []string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	runContext(t.Context(), append([]string{"explain", "--format=json"}, logs...), &out, &errs)
-	var report explain.Report
+	runContext(t.Context(), append([]string{"explain", "--format=json"}, files...), &out, &errs)
+	var report logs.Report
 	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
 		t.Fatalf("%v: %s", err, &errs)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -48,6 +49,7 @@ type diagnoseFlags struct {
 	format   string
 	hash     bool
 	duration time.Duration
+	logs     []string
 }
 
 func addDiagnose(a *kingpin.Application) verb {
@@ -60,12 +62,19 @@ func addDiagnose(a *kingpin.Application) verb {
 	cmd.Flag("hash", "Also check that all members have the same data. "+
 		"Members are checked one at a time; each reads its whole database and does not apply any writes meanwhile.").NoEnvar().BoolVar(&f.hash)
 	cli.SetFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", cli.Duration(2*time.Second)).NoEnvar()
+	cmd.Flag("log", "Add the log of a member to the evidence, in any form that explain reads; - is standard input. Can be repeated. "+
+		"A log can show a cause, but never changes the health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logs)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 
 func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	f.settings.Warn(stderr, unusedThresholds()...)
 	file, err := f.settings.use(ctx, stderr, clusterSections...)
+	if err != nil {
+		return err
+	}
+
+	logged, err := f.readLogs(ctx, file, stderr)
 	if err != nil {
 		return err
 	}
@@ -88,7 +97,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 
 	last, cancel := context.WithTimeout(ctx, 9*time.Second) // it takes up to five to confirm a lost quorum
 	defer cancel()
-	reports := reportsOf(monitor, monitor.Views(last), failures, f.settings)
+	reports := reportsOf(monitor, monitor.Views(last), failures, f.settings, logged)
 
 	colours := f.format == "text" && colourful(stdout)
 	if colours {
@@ -98,6 +107,20 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return fmt.Errorf("standard output: %w", err)
 	}
 	return healthError(reports)
+}
+
+// readLogs reads the logs of --log. That comes before the observation, so that bad input fails at once,
+// and so that no line is newer than what the members answer.
+func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr io.Writer) (check.Logs, error) {
+	if len(f.logs) == 0 {
+		return check.Logs{}, nil
+	}
+	if _, err := cli.SelectCluster(app.SettingsOf(file, nil).Clusters, f.cluster); err != nil {
+		return check.Logs{}, cli.UsageError(fmt.Errorf("--log is for one cluster: %w", err))
+	}
+
+	report, err := readLogs(ctx, f.logs, stderr)
+	return report.Evidence, err
 }
 
 // ctl returns the start of a command line of ctl for the cluster. It names the configuration
@@ -176,7 +199,7 @@ func startFleet(file *config.File, only string, interval time.Duration) (*fleet.
 
 // reportsOf creates a report for each View. failures holds the errors of data comparisons, by
 // cluster; nil if the data was not compared.
-func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string, given *settings) []diagnose.Report {
+func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string, given *settings, logged check.Logs) []diagnose.Report {
 	configs := map[string]config.Cluster{}
 	for _, c := range f.Configs() {
 		configs[c.Name] = c
@@ -186,6 +209,7 @@ func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string, g
 		name := v.Verdict.Cluster
 		reports[i] = diagnose.New(diagnose.Input{
 			View: v, Config: configs[name], Ctl: given.ctl(configs[name]), Now: time.Now(), Compared: failures != nil, HashFailure: failures[name],
+			Logs: logged,
 		})
 	}
 	return reports

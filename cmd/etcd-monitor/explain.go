@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 )
@@ -41,31 +42,39 @@ func (f *explainFlags) run(ctx context.Context, stdout, stderr io.Writer) error 
 		f.files = []string{"-"}
 	}
 
-	// What is kept of a log is bounded, but by default the heap may grow to twice that.
-	previous := debug.SetGCPercent(30)
-	defer debug.SetGCPercent(previous)
-
-	total, err := sizeOfLogs(f.files)
+	report, err := readLogs(ctx, f.files, stderr)
 	if err != nil {
 		return err
-	}
-	progress := &explain.Progress{Total: total}
-	stop := func() {}
-	if cli.IsTerminal(stderr) {
-		stop = progress.Show(cli.Direct(stderr), time.Second)
-	}
-
-	// A read from a pipe cannot be interrupted, so it is left behind.
-	report, err := textfile.Await(ctx, func() (explain.Report, error) { return explainLogs(ctx, f.files, progress) })
-	stop()
-	if err != nil {
-		return cli.Interrupted(ctx, err)
 	}
 
 	if err := explain.Write(stdout, f.format, report); err != nil {
 		return fmt.Errorf("standard output: %w", err)
 	}
 	return nil
+}
+
+// readLogs returns what the logs in these files show. A terminal gets the progress.
+func readLogs(ctx context.Context, names []string, stderr io.Writer) (logs.Report, error) {
+	// What is kept of a log is bounded, but by default the heap may grow to twice that.
+	previous := debug.SetGCPercent(30)
+	defer debug.SetGCPercent(previous)
+
+	total, err := sizeOfLogs(names)
+	if err != nil {
+		return logs.Report{}, err
+	}
+	progress := &explain.Progress{Total: total}
+	if cli.IsTerminal(stderr) {
+		stop := progress.Show(cli.Direct(stderr), time.Second)
+		defer stop()
+	}
+
+	// A read from a pipe cannot be interrupted, so it is left behind.
+	report, err := textfile.Await(ctx, func() (logs.Report, error) { return analyseLogs(ctx, names, progress) })
+	if err != nil {
+		return logs.Report{}, cli.Interrupted(ctx, err)
+	}
+	return report, nil
 }
 
 // isStandardInput also accepts the empty string, which is what kingpin makes of "-".
@@ -80,7 +89,7 @@ func sizeOfLogs(names []string) (int64, error) {
 	for _, name := range names {
 		info, err := os.Stat(name)
 		if isStandardInput(name) {
-			name = explain.StandardInput
+			name = logs.StandardInput
 			info, err = os.Stdin.Stat()
 		}
 		if err != nil {
@@ -105,11 +114,11 @@ func sizeOfLogs(names []string) (int64, error) {
 	return total, nil
 }
 
-func explainLogs(ctx context.Context, names []string, progress *explain.Progress) (explain.Report, error) {
-	analysis := explain.New(time.Now())
+func analyseLogs(ctx context.Context, names []string, progress *explain.Progress) (logs.Report, error) {
+	analysis := logs.New(time.Now())
 	read := func(name string) error {
 		if isStandardInput(name) {
-			return analysis.Read(explain.StandardInput, progress.Count(ctx, os.Stdin))
+			return analysis.Read(logs.StandardInput, progress.Count(ctx, os.Stdin))
 		}
 
 		file, err := os.Open(name)
@@ -122,7 +131,7 @@ func explainLogs(ctx context.Context, names []string, progress *explain.Progress
 
 	for _, name := range names {
 		if err := cmp.Or(read(name), context.Cause(ctx)); err != nil {
-			return explain.Report{}, err
+			return logs.Report{}, err
 		}
 	}
 	return analysis.Report()

@@ -11,7 +11,7 @@ import (
 
 func TestExplain(t *testing.T) {
 	const (
-		log   = "../../internal/show/explain/testdata/starts/3.7-stall.log.gz"
+		log   = "../../internal/judge/logs/testdata/starts/3.7-stall.log.gz"
 		stall = `Mar 04 11:12:13 node-a etcd[812]: {"level":"warn","msg":"slow fdatasync","took":"2s"}`
 	)
 	for _, c := range []struct {

@@ -60,7 +60,7 @@ const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space
 // does not warn.
 var readDirectly = map[string]string{
 	"serve": "run-benchmark", "check config": "print", "token": "group file",
-	"diagnose": "cluster format hash duration " + judged, "top": judged,
+	"diagnose": "cluster format hash duration log " + judged, "top": judged,
 	"explain": "format", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
 	"benchmark disk": "force",

@@ -21,10 +21,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -201,7 +201,7 @@ func TestPromiseOfJSON(t *testing.T) {
 		etcdtest.OK(t, printed.AddPrinted(name, text))
 		maps.Copy(fields, printed)
 	}
-	fields.AddJSON("explain", explain.Report{})
+	fields.AddJSON("explain", logs.Report{})
 	fields.AddJSON("check prometheus", wiring.Report{})
 	promise.Check(t, "json", fields)
 }

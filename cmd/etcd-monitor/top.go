@@ -8,6 +8,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose/top"
@@ -31,7 +32,7 @@ func addTop(a *kingpin.Application) verb {
 		}
 		defer monitor.Stop()
 		return top.Run(ctx, func(ctx context.Context) []diagnose.Report {
-			return reportsOf(monitor, monitor.Recent(ctx, time.Second), nil, s)
+			return reportsOf(monitor, monitor.Recent(ctx, time.Second), nil, s, check.Logs{})
 		})
 	}}
 }

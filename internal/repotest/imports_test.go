@@ -22,7 +22,7 @@ var layers = []struct {
 	}},
 	{"connections", []string{"internal/base/kubernetes/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/show/pushgateway", "internal/keep/backup/objectstore/access"}},
 	{"checks", []string{"internal/judge/check"}},
-	{"observation", []string{"internal/collect/observe"}},
+	{"observation", []string{"internal/collect/observe", "internal/judge/logs"}},
 	{"member metrics", []string{"internal/collect/membermetrics"}},
 	{"storage and discovery", []string{
 		"internal/collect/discover", "internal/collect/census", "internal/keep/backup", "internal/keep/backup/objectstore",

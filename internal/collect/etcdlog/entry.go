@@ -29,6 +29,7 @@ type Entry struct {
 	Time    time.Time // of the previous entry if the line has none; zero if there was none either
 	Level   Level
 	Bare    bool // the line has no level, so Level is Info unless the message shows it
+	CutOff  bool // the end of the line is missing
 	Message []byte
 
 	fields    []field
@@ -43,6 +44,9 @@ type field struct {
 
 // Raw returns a field as it is in the line, or nil.
 func (e *Entry) Raw(name string) []byte { return e.field(name).value }
+
+// Lacks reports whether the line is cut off before the end of a field, whose value is then unknown.
+func (e *Entry) Lacks(name string) bool { return e.CutOff && !e.field(name).isJSON }
 
 // Names returns the names of the fields, in the order of the line.
 func (e *Entry) Names() iter.Seq[string] {

@@ -137,7 +137,7 @@ var colours = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
 func (r *reader) line(line []byte) origin {
 	line = bytes.TrimRight(line, "\r\n")
 	r.wrapper = wrapper{}
-	r.entry.unescaped, r.entry.Bare = r.entry.unescaped[:0], false
+	r.entry.unescaped, r.entry.Bare, r.entry.CutOff = r.entry.unescaped[:0], false, false
 	return r.unwrap(line, 0)
 }
 
@@ -154,6 +154,13 @@ func (r *reader) emit(at time.Time, zoned bool) origin {
 	}
 	if !zoned {
 		r.counts.WithoutZone++
+	}
+
+	if r.entry.CutOff {
+		r.counts.CutOff++
+	}
+	if r.wrapper.unlabelled && r.wrapper.source == nil {
+		r.counts.Exported++
 	}
 
 	r.entry.Time, r.entry.Source = at, r.wrapper.source

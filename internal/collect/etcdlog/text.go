@@ -80,7 +80,8 @@ func (r *reader) bareLine(line []byte) origin {
 		}
 		e.Level, e.Message = Fatal, line
 	case r.translate(line):
-	case hasAnyPrefix(line, "panic: ", "fatal error: ", "flag provided but not defined", "invalid value ", "unexpected fault address"):
+	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address",
+		"flag provided but not defined", "flag needs an argument", "bad flag syntax", "invalid value ", "invalid boolean "):
 		if len(program) > 0 && !ofEtcd && r.counts.Etcd == 0 {
 			return fromOther
 		}
@@ -241,7 +242,12 @@ func (r *reader) translate(message []byte) bool {
 		return true
 	}
 	e.fields = e.fields[:0]
-	return false
+
+	// The size and the duration of a request are at the end of its line.
+	if hasAnyPrefix(message, `read-only range request "`, `request "header:`) {
+		e.Message, e.CutOff = []byte("apply request took too long"), true
+	}
+	return e.CutOff
 }
 
 func (t *translation) match(message []byte, fields []field) (_ []field, ok bool) {

@@ -16,8 +16,9 @@ type wrapper struct {
 	microseconds    []byte // since 1970
 	plainTime       []byte // without a zone
 
-	message  []byte // what follows the host and the program
-	searched bool   // an unknown prefix has been removed
+	message    []byte // what follows the host and the program
+	unlabelled bool   // a shipper has added labels, which may name the member in a way that is not known
+	searched   bool   // an unknown prefix has been removed
 }
 
 func (w *wrapper) zoned() bool { return w.isoTime != nil || w.microseconds != nil }
@@ -198,15 +199,19 @@ func (r *reader) cutHostAndProgram(line []byte) (text []byte, ok bool) {
 }
 
 // collected reads the line in an object of Docker, journalctl -o json or a log shipper.
-func (r *reader) collected(depth int) origin {
+func (r *reader) collected(object []byte, depth int) origin {
 	e := &r.entry
-	for _, name := range []string{"labels", "kubernetes", "resource"} {
-		if pod := podIn(e.Raw(name)); pod != nil {
-			r.wrapper.source = pod
-		}
+	const fieldsOfDocker = 3 // log, stream and time
+	var found shipped
+	if e.Raw("MESSAGE") == nil && (e.Raw("log") == nil || e.Raw("stream") == nil || len(e.fields) > fieldsOfDocker) {
+		found.search(object, "")
+		r.wrapper.unlabelled = len(e.fields) > 1 || found.nested
+	}
+	if found.source != nil {
+		r.wrapper.source = found.source
 	}
 
-	if text := e.Text("log"); text != nil {
+	if text := e.Text("log"); text != nil && e.Raw("log")[0] == '"' {
 		r.wrapper.isoTime = e.Text("time")
 		switch {
 		case len(text) >= dockerPart && text[len(text)-1] != '\n':
@@ -229,10 +234,8 @@ func (r *reader) collected(depth int) origin {
 		return r.unwrap(text, depth+1)
 	}
 
-	for _, name := range []string{"message", "line", "textPayload"} {
-		if text := e.Text(name); len(text) > 0 {
-			return r.unwrap(text, depth+1)
-		}
+	if len(found.line) > 0 {
+		return r.unwrap(found.line, depth+1)
 	}
 	return notUnderstood
 }

@@ -42,6 +42,9 @@ func (r *reader) readObject(object []byte) (complete bool) {
 			r.keepCutText(name[1:len(name)-1], object[d.InputOffset():])
 			return false
 		}
+		if isDigit(value[len(value)-1]) && int(d.InputOffset()) == len(object) {
+			return false // More digits may have followed.
+		}
 
 		r.entry.fields = append(r.entry.fields, field{name: name[1 : len(name)-1], value: value, isJSON: true})
 		if end := int(d.InputOffset()); end < len(object) && object[end] == '}' {
@@ -74,13 +77,13 @@ func (r *reader) jsonLine(line []byte, depth int) origin {
 		level = e.Text("talos-level")
 	}
 	e.Level, _ = levelOf(level)
-	if !r.isOfEtcd(e.Text("logger"), e.Text("caller"), e.Message) {
+	ofServer := e.Level == Fatal && bytes.Contains(e.Raw("stacktrace"), []byte("go.etcd.io/etcd/server/"))
+	if !ofServer && !r.isOfEtcd(e.Text("logger"), e.Text("caller"), e.Message) {
 		return r.otherLine(line, e.Text("ts"))
 	}
 
-	if !complete {
-		r.counts.CutOff++
-	}
+	e.CutOff = !complete
+	r.nameSourceInFields()
 	at := e.Text("ts")
 	if at == nil {
 		at = e.Text("talos-time")
@@ -91,7 +94,7 @@ func (r *reader) jsonLine(line []byte, depth int) origin {
 // withoutMessage reads an object that is not of zap: it holds a line, or has the labels of one that follows.
 func (r *reader) withoutMessage(line []byte, depth int) origin {
 	end := min(int(r.decoder.InputOffset())+1, len(line))
-	o := r.collected(depth)
+	o := r.collected(line, depth)
 	if o != notUnderstood || !bytes.HasSuffix(line[:end], []byte("}")) {
 		return o
 	}
@@ -125,9 +128,7 @@ func (r *reader) consoleLine(at time.Time, level Level, rest []byte) origin {
 	if !r.isOfEtcd(logger, caller, e.Message) {
 		return fromOther
 	}
-	if !complete {
-		r.counts.CutOff++
-	}
+	e.CutOff = !complete
 	r.emit(at, true)
 	r.inTrace = level >= Warn // This format puts stack traces on lines of their own.
 	return fromEtcd

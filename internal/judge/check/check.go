@@ -97,7 +97,10 @@ type subject struct {
 }
 
 // subjects are in the order in which findings of equal rank are reported.
-var subjects = []subject{quorum, data, members, peers, access, spaces, causes, speed, certificates, versions, clients, backups, monitoring}
+var subjects = []subject{
+	quorum, data, members, peers, access, spaces, causes, speed, certificates, versions, clients, backups,
+	start, settings, lostData, disturbances, clientErrors, notices, monitoring,
+}
 
 // The catalogue has the entries of all subjects, and position their places in it.
 var (

@@ -43,16 +43,19 @@ var LimitedStreams = Defect{
 
 var divergence = []ID{DataInconsistent, MemberDataDiffers}
 
+// divergenceOr is for a bug that can also stop a member.
+func divergenceOr(crash ID) []ID { return append([]ID{crash}, divergence...) }
+
 // Defects are the known bugs of that kind. They come from etcd's changelog of each
 // release with a fix (such as CHANGELOG/CHANGELOG-3.5.md), the first one from CHANGELOG/README.md.
 // Since comes from tests/robustness/README.md. Bugs that only crash or exhaust a member are left out.
 var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 5, 3}}, Urgent: true, MayCause: divergence, Text: "A member that is killed under load can lose transactions that the others have.", Link: "https://github.com/etcd-io/etcd/issues/13766"},
-	{Fixed: []cluster.Release{{3, 4, 4}}, Defragmenting: true, MayCause: divergence, Text: "A defragmentation after an interrupted one can corrupt the database.", Link: pull + "11613"},
+	{Fixed: []cluster.Release{{3, 4, 4}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "A defragmentation after an interrupted one can corrupt the database.", Link: pull + "11613"},
 	{Fixed: []cluster.Release{{3, 4, 8}}, MayCause: divergence, Text: "A restart can leave members with different data." + withAuth, Link: pull + "11652"},
 	LimitedStreams,
 	{Fixed: []cluster.Release{{3, 4, 21}, {3, 5, 5}}, MayCause: []ID{RevisionWentBack}, Text: "A cluster with a single member can lose confirmed writes if it crashes.", Link: pull + "14424"},
-	{Fixed: []cluster.Release{{3, 5, 6}}, Defragmenting: true, MayCause: divergence, Text: "A crash during a defragmentation can leave members with different revisions.", Link: pull + "14733"},
+	{Fixed: []cluster.Release{{3, 5, 6}}, Defragmenting: true, MayCause: divergenceOr(MissingSnapshot), Text: "A crash during a defragmentation can leave members with different revisions.", Link: pull + "14733"},
 	{Fixed: []cluster.Release{{3, 4, 22}, {3, 5, 6}}, MayCause: divergence, Text: "A member that recovers from a snapshot can end up with other data than the rest." + withAuth, Link: pull + "14648"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Watches over TLS can starve under heavy reads. Only --listen-client-http-urls, which comes with the fix, rules that out.", Link: pull + "15452"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "A watch can go back in time when its member catches up from a snapshot.", Link: pull + "15515"},
@@ -62,10 +65,10 @@ var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 4, 31}, {3, 5, 13}}, Text: "A watcher that is behind can lose events in a compaction, without an error.", Link: pull + "17612"},
 	{Fixed: []cluster.Release{{3, 4, 32}, {3, 5, 14}}, MayCause: []ID{RevisionWentBack, MemberDataDiffers}, Text: "The revision can decrease if a member crashes during a compaction.", Link: pull + "17865"},
 	{Fixed: []cluster.Release{{3, 4, 34}, {3, 5, 16}}, Text: "A compaction at the revision of a deletion can hide that deletion from watchers.", Link: pull + "18474"},
-	{Fixed: []cluster.Release{{3, 5, 17}}, MayCause: divergence, Text: "A transaction with writes can be applied partially.", Link: pull + "18799"},
+	{Fixed: []cluster.Release{{3, 5, 17}}, MayCause: divergenceOr(TransactionFailed), Text: "A transaction with writes can be applied partially.", Link: pull + "18799"},
 	{Fixed: []cluster.Release{{3, 4, 36}, {3, 5, 18}}, Text: "A watch that begins at a revision that is being compacted can miss a deletion.", Link: pull + "19249"},
 	{Fixed: []cluster.Release{{3, 4, 38}, {3, 5, 22}, {3, 6, 2}}, Text: "A watch that begins at a future revision can return earlier events.", Link: pull + "20290"},
-	{Fixed: []cluster.Release{{3, 4, 38}, {3, 5, 23}, {3, 6, 5}}, Defragmenting: true, MayCause: divergence, Text: "The database can be corrupted if a snapshot arrives during a defragmentation.", Link: pull + "20653"},
+	{Fixed: []cluster.Release{{3, 4, 38}, {3, 5, 23}, {3, 6, 5}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "The database can be corrupted if a snapshot arrives during a defragmentation.", Link: pull + "20653"},
 	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Since: cluster.Release{3, 4, 20}, Text: "A member whose process was paused can return old data as current.", Link: pull + "21417"},
 	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Text: "Some calls do not check permissions (CVE-2026-33413)." + withAuth, Link: advisory + "GHSA-q8m4-xhhv-38mg"},
 	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Text: "Nested transactions bypass the permissions on keys (CVE-2026-33343)." + withAuth, Link: advisory + "GHSA-rfx7-8w68-q57q"},

@@ -1,12 +1,19 @@
 package check
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Logs is what the logs of a cluster's members show. Package explain reads them.
+// Logs is what the logs of a cluster's members show. Package logs reads them.
 type Logs struct {
-	Findings []Finding // their members are labels of Members
+	Findings []Finding   // their members are labels of Members, or the IDs of their peers
+	LastSeen []time.Time // of each finding; zero if its lines have no time
 	Members  []LoggedMember
 	Voters   cluster.Opt[int] // the size of the cluster
 	Notes    []string         // on what could not be read
@@ -14,12 +21,164 @@ type Logs struct {
 
 // LoggedMember is the writer of a log.
 type LoggedMember struct {
-	Label    string
-	ID, Name string // empty unless the log has them
+	Label                        string
+	ID, Name, ClusterID, Version string // empty unless the log has them
 }
+
+var inLog = []Source{Log}
+
+// logLasts is the age up to which a line counts as present, unless the live evidence decides that.
+const logLasts = 10 * time.Minute
 
 // Beside returns the findings of the logs as they bear on a cluster that was observed just now, and
 // notes for the reader.
 func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
-	return nil, nil
+	v := &e.Verdict
+	for i, f := range l.Findings {
+		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
+			continue // The members report it themselves.
+		}
+
+		last := e.Now
+		if i < len(l.LastSeen) && !l.LastSeen[i].IsZero() && l.LastSeen[i].Before(last) {
+			last = l.LastSeen[i]
+		}
+		m, foreign := l.live(v, f.Member), l.writer(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
+		if !f.over() && (foreign || e.showsOver(f, m, last)) {
+			f.Ended = last
+		}
+
+		f.Member = ""
+		if m != nil {
+			f.Member = m.Label
+		}
+		findings = append(findings, f)
+	}
+	return append(findings, l.otherReleases(e)...), slices.Concat(l.notesOnWriters(v), l.Notes)
+}
+
+// showsOver reports whether what a log has shown is over now. m is nil if its member is not identified.
+func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool {
+	v := &e.Verdict
+	old := e.Now.Sub(last) > logLasts
+	allRun := len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return !runs(&m) })
+
+	switch {
+	case f.ID == AlarmActive:
+		return slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
+	case f.ID == DataInconsistent:
+		return cluster.IsFalse(e.Diverged) // Time does not mend it.
+	case m != nil && (f.ID.Has(Stops) || f.ID == PeerDown) && runs(m):
+		return true
+	case f.Severity != cluster.Critical:
+		return old
+	}
+
+	// The last lines of a member that is still down remain the reason, however old they are.
+	return old && (runs(m) || m == nil && allRun)
+}
+
+func runs(m *cluster.Member) bool { return m != nil && cluster.IsTrue(m.Up) }
+
+func alarmIsActive(v *cluster.Verdict, kind string) bool {
+	for alarm := range v.ActiveAlarms {
+		if alarm.Type == kind {
+			return true
+		}
+	}
+	return false
+}
+
+// writer returns the member with that label. Any other label is the ID of a peer, or empty.
+func (l Logs) writer(label string) LoggedMember {
+	for _, w := range l.Members {
+		if w.Label == label {
+			return w
+		}
+	}
+	return LoggedMember{ID: label}
+}
+
+// versionOf returns the version in the log of a member; "" if it has none.
+func (l Logs) versionOf(label string) string {
+	if label == "" && len(l.Members) == 1 {
+		return l.Members[0].Version
+	}
+	return l.writer(label).Version
+}
+
+// live returns the observed member that has this label in the logs; nil if there is none.
+func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
+	w := l.writer(label)
+	if label == "" || w.foreignTo(v) {
+		return nil
+	}
+	if m := v.Member(parseID(w.ID)); m != nil && m.ID != 0 {
+		return m
+	}
+
+	// etcd may end before it logs its name. Hosts, pods and files are often named after their member.
+	name := cmp.Or(w.Name, w.Label)
+	for _, listed := range v.List {
+		if listed.Name == name && name != "" {
+			return v.Member(listed.ID)
+		}
+	}
+	return nil
+}
+
+// foreignTo reports whether the log has the ID of a cluster that no endpoint belongs to.
+func (w LoggedMember) foreignTo(v *cluster.Verdict) bool {
+	id := parseID(w.ClusterID)
+	return id != 0 && len(v.ClusterIDs) > 0 && !slices.Contains(v.ClusterIDs, id)
+}
+
+func parseID(hex string) cluster.ID {
+	id, err := strconv.ParseUint(hex, 16, 64)
+	if err != nil {
+		return 0
+	}
+	return cluster.ID(id)
+}
+
+// otherReleases returns what is known about the logged releases that no member has reported now,
+// such as that of a member that has crashed.
+func (l Logs) otherReleases(e *Evidence) []Finding {
+	var logged []Running
+	for _, w := range l.Members {
+		m := l.live(&e.Verdict, w.Label)
+		reported := slices.ContainsFunc(e.running(), func(r Running) bool { return r.Version == w.Version })
+		if reported || runs(m) || w.foreignTo(&e.Verdict) {
+			continue
+		}
+
+		if m != nil {
+			w.Label = m.Label
+		}
+		logged = append(logged, Running{Member: w.Label, Version: w.Version})
+	}
+	return OfReleases(logged, Log)
+}
+
+// notesOnWriters says whose logs are not plainly those of a member.
+func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
+	for _, w := range l.Members {
+		note := ""
+		switch m := l.live(v, w.Label); {
+		case w.foreignTo(v):
+			note = "is of another cluster, with the ID " + w.ClusterID + ", so what it shows is only listed as past"
+		case m != nil && m.Label != w.Label:
+			note = "is that of member " + m.Label
+		case m != nil:
+			continue
+		case len(v.List) == 0:
+			note = "cannot be matched to a member, because none has returned the member list"
+		case w.ID == "" && w.Name == "":
+			note = "has neither the ID nor the name of its member"
+		default:
+			note = "is of a member that is not in the member list: it was removed, has not joined, or belongs to another cluster"
+		}
+		notes = append(notes, fmt.Sprintf("The log of %s %s.", w.Label, note))
+	}
+	return notes
 }

@@ -34,7 +34,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 	{
 		ID: MemberDown, Meaning: "A member that has answered before, or has a configured endpoint, does not answer.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdMemberDown",
-		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}), Steps: findOutWhyItIsDown,
+		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown, PeerDown}), Steps: findOutWhyItIsDown,
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member answers, but does not take part in the quorum.", Needs: []Source{ClientAPI},

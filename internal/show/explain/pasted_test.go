@@ -1,28 +1,97 @@
 package explain
 
 import (
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-func TestAMemberThatRunsHasStarted(t *testing.T) {
-	begin, ready := line(0, "info", "starting an etcd server", ""), line(2, "info", "ready to serve client requests", "")
-	for _, p := range problemTypes {
-		if p.severity != stops || p.kind == "removed" || p.kind == "configuration" {
-			continue
-		}
-		bad := func(second float64) string { return line(second, "error", "x", `,"error":"`+p.phrases[0]+`"`) }
-		for _, log := range []string{begin + ready + bad(3), begin + bad(1) + ready, bad(1) + bad(41) + bad(81)} {
-			if r := explain(t, log); strings.Contains(r.Summary, "not start") || strings.Contains(r.Summary, "not run") {
-				t.Errorf("%s: %s", log, r.Summary)
+// printed returns the kinds of the findings and the report as text, or the error in its place.
+func printed(t *testing.T, log string) (found, text string) {
+	t.Helper()
+	a := logs.New(start)
+	if err := a.Read("f.log", strings.NewReader(log)); err != nil {
+		t.Fatal(err)
+	}
+	r, err := a.Report()
+	if err != nil {
+		return "no report", err.Error()
+	}
+
+	var out strings.Builder
+	if err := Write(&out, "text", r); err != nil {
+		t.Fatal(err)
+	}
+	return kinds(r), out.String()
+}
+
+func TestAnyPrefixBeforeAnyForm(t *testing.T) {
+	const text = `rejected connection from "127.0.0.1:5" (error "EOF", ServerName "main")`
+	zap := line(0, "warn", "rejected connection", `,"remote-addr":"127.0.0.1:5","server-name":"main","error":"EOF"`)
+	for _, form := range []string{
+		zap, text, "2026-03-04 10:00:00.000000 I | embed: " + text, `{"log":` + strconv.Quote(text) + `,"severity":"INFO"}`,
+		`{"caller":"embed/a.go:1","error":"EOF","level":"warn","msg":"rejected connection","remote-addr":"127.0.0.1:5","server-name":"main"}`,
+		"2026-03-04T11:12:13.000Z\twarn\tembed/a.go:1\trejected connection\t" + `{"remote-addr": "127.0.0.1:5", "server-name": "main", "error": "EOF"}`,
+	} {
+		for _, prefix := range []string{"", "2026-03-04 05:58:46\t", "[main-0] ", "1772622733000\t2026-03-04T11:12:13Z\t", "a b | c | ", `{"app":"db"} `, "2026-03-04T11:12:13Z INFO "} {
+			if _, out := printed(t, prefix+form); !strings.Contains(out, "remote-addr=127.0.0.1:5, server-name=main") || !strings.Contains(out, "had begun") {
+				t.Errorf("%s%s:\n%s", prefix, form, out)
 			}
+		}
+	}
+}
+
+func TestFailuresOfOtherProgramsAreListed(t *testing.T) {
+	quiet := line(0, "info", "x", "")
+	for log, want := range map[string]string{
+		`time="2026-03-04T11:12:13Z" level=fatal msg="etcd is odd"`:                                "platforms.md",
+		`time="2026-03-04T11:12:13Z" level=info msg="Failed to reconcile with temporary etcd"`:     "no rule",
+		"Mar 04 11:12:13 h k3s[1]: E0304 11:12:13.000000 1 a.go:1] etcd is odd":                    "etcd is odd",
+		"error execution phase check-etcd: odd":                                                    "etcd-monitor diagnose",
+		`{"level":"error","caller":"x/y.go:1","msg":"odd","endpoint":"10.0.0.1:2379"}`:             "no rule",
+		"[2026/03/04 11:12:13.000 +00:00] [ERROR] [a.go:1] [\"etcd 1\"]\n[ERROR] [\"Etcd b\"]":     "Etcd b",
+		"ERROR: etcd 1\nERROR: etcd 2":                                                             "2 lines like",
+		"2026/03/04 00:07:26 [warn] 1#1: [lua] v3.lua:2: https://127.0.0.1:2379: timeout. Retry":   "in time",
+		"[error] etcd: request refused":                                                            "was refused",
+		"[error] https://etcd:2379: SSL handshake failed":                                          "names TLS",
+		`level=info msg="this server is a not a member of the etcd cluster. Found [a], expect: b"`: "platforms.md#k3s-and-rke2",
+	} {
+		for _, input := range []string{log, quiet + log} {
+			if found, out := printed(t, input); found != "client_error" || !strings.Contains(out, want) {
+				t.Errorf("%s: got %q:\n%s", input, found, out)
+			}
+		}
+	}
+
+	for _, log := range []string{
+		`time="2026-03-04T11:12:13Z" level=info msg="Running kube-apiserver --etcd-servers=a --request-timeout=1m --fail-swap-on=false"`,
+		`{"level":"info","caller":"x/y.go:1","msg":"etcd client","timeout":"5s","error":null}`,
+		"Mar 04 11:12:13 etcd-1 sshd[1]: error: odd",
+	} {
+		if found, out := printed(t, quiet+log); found != "" {
+			t.Errorf("%s:\n%s", log, out)
+		}
+	}
+}
+
+func TestLinesAreQuotedAndExplained(t *testing.T) {
+	older := line(0, "fatal", "invalid downgrade; server version is lower than determined cluster version", `,"current-server-version":"3.5.35","determined-cluster-version":"3.6"`)
+	for _, c := range []struct{ log, kinds, text string }{
+		{older, "version", "current-server-version=3.5.35, determined-cluster-version=3.6"},
+		{older, "version", "is older than"},
+		{older[:strings.Index(older, " version is")], "version", "invalid downgrade; server"},
+		{line(0, "panic", "detected disallowed v2 WAL for stage", ""), "version", "tasks.md#data-of-the-v2-api"},
+		{line(0, "error", "illegal v2store content", ""), "version", "tasks.md#data-of-the-v2-api"},
+		{line(0, "warn", "rejected connection", `,"server-name":"","error":"EOF"`), "", "Next: Nothing, unless"},
+		{line(0, "warn", "'data-dir' was empty; using default", ""), "", "stall or failure"},
+		{"2026-03-04 10:00:00.000000 W | etcdmain: no data-dir provided, using default data-dir ./a", "", "stall or failure"},
+		{line(0, "warn", "invalid auth token", `,"token":"abc.12"`), "", "like: invalid auth token. "},
+	} {
+		if found, out := printed(t, c.log); found != c.kinds || !strings.Contains(out, c.text) {
+			t.Errorf("%s: got %q:\n%s", c.log, found, out)
 		}
 	}
 }
@@ -64,50 +133,12 @@ func TestPastedLines(t *testing.T) {
 		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "client_error", "Nothing listens"},
 		{"member ab has already been bootstrapped", "already_bootstrapped", "--data-dir"},
 		{stall[:70] + "\n" + stall[70:] + "what\n" + line(0, "info", "x", ""), "", "Most of the input"},
-		{slowRead(0, "\x00\x01/a", time.Second, 9), "unknown", binaryKeys},
+		{slowRead(0, "\x00\x01/a", time.Second, 9), "unknown", "(binary keys)"},
 	} {
 		r := explain(t, c.log)
 		var out strings.Builder
 		if err := Write(&out, "text", r); err != nil || kinds(r) != c.kinds || !strings.Contains(out.String(), c.text) {
 			t.Errorf("%s: got %q, %v:\n%s", c.log, kinds(r), err, &out)
-		}
-	}
-}
-
-// Every error of etcd's API has a meaning, as Go's client and as the gateway pass it on.
-func TestEveryErrorOfEtcd(t *testing.T) {
-	dir, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "go.etcd.io/etcd/api/v3/v3rpc/rpctypes").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	source, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(dir)), "error.go"))
-	all := regexp.MustCompile(`"(etcdserver: [^"]+)"`).FindAllStringSubmatch(string(source), -1)
-	if err != nil || len(all) < 50 {
-		t.Fatalf("%d errors of etcd: %v", len(all), err)
-	}
-
-	for _, match := range all {
-		for _, form := range []string{"rpc error: code = Unknown desc = %s", `ERROR: <Unknown error: '%s', code: 2>`, `failed: {"error":"%s","code":2}`} {
-			if text := fmt.Sprintf(form, match[1]); meaningOf([]byte(text), true) == nil {
-				t.Errorf("no meaning for %s", text)
-			}
-		}
-	}
-}
-
-func TestExportsAndMergedLogs(t *testing.T) {
-	e := strings.TrimSpace(line(0, "warn", "slow fdatasync", `,"took":"2s"`))
-	q, csv := strconv.Quote(e), `t,"`+strings.ReplaceAll(e, `"`, `""`)+"\"\n"
-	for log, members := range map[string]int{
-		e + " " + e: 1, e + "\r" + e: 1, csv + csv: 1, `[{"line":` + q + `},{"line":` + q + `}]`: 1,
-		strings.Repeat(`{"_source":{"message":`+q+"}}\n", 2):                                    1,
-		"etcd-1 etcd " + e + "\netcd-2 etcd " + e:                                               2,
-		"m1.log:" + e + "\nm2.log:" + e:                                                         2,
-		`{pod="a"} ` + e + "\n" + `{pod="b"} ` + e:                                              2,
-		`{"labels":{"pod":"a"},"line":` + q + "}\n" + `{"labels":{"pod":"b"},"line":` + q + "}": 2,
-	} {
-		if r := explain(t, log); r.lines().Etcd != 2 || r.lines().CutOff > 0 || len(r.Members) != members {
-			t.Errorf("%s: %+v, %+v", log, r.lines(), r.Members)
 		}
 	}
 }
@@ -125,51 +156,5 @@ func TestQuotesHaveNoSecrets(t *testing.T) {
 		if err := Write(&out, "text", explain(t, text)); err != nil || strings.Contains(out.String(), "hunter2") {
 			t.Errorf("%s: %v\n%s", text, err, &out)
 		}
-	}
-}
-
-// Each program that reports a failed command writes its arguments in its own way.
-func TestQuotedCommandsHaveNoSecrets(t *testing.T) {
-	forms := []string{`%s %s`, `%s=%s`, `%s '%s'`, `%s="%s"`, `%s \"%s\"`, `['%s', '%s']`, `["%s","%s"]`, `[\"%s\", \"%s\"]`}
-	for flag, user := range map[string]string{"--password": "", "--token": "", "--etcd-s3-secret-key": "", "--user": "root:", "-u": "root:"} {
-		for _, form := range forms {
-			for _, secret := range []string{"hunter2", "a,hunter2", "a:b&hunter2", "a hunter2"} {
-				if strings.Contains(secret, " ") && !strings.ContainsAny(form, `'"`) {
-					continue
-				}
-
-				text := "a command for etcd failed: " + fmt.Sprintf(form, flag, user+secret) + " returned 1"
-				if got := quoteLine([]byte(text)); strings.Contains(got, "hunter2") || !strings.HasSuffix(got, " returned 1") {
-					t.Errorf("%s is quoted as: %s", text, got)
-				}
-			}
-		}
-	}
-}
-
-// The journal of a host has lines of other programs, and of earlier times.
-func TestAStrayLineDoesNotJudgeEtcd(t *testing.T) {
-	for _, stray := range []string{
-		`time="2026-03-04T08:00:00Z" level=info msg="Kine available at unix://kine.sock"`,
-		"Mar  4 08:00:00 n1 cloud-init[1]: /bin/sh: 1: curl: not found",
-	} {
-		log := line(0, "info", "ready to serve client requests", "")
-		if got, want := explain(t, stray+"\n"+log).Summary, explain(t, log).Summary; got != want {
-			t.Errorf("%s changes the summary to: %s", stray, got)
-		}
-	}
-}
-
-func TestAHarmlessErrorHidesNoOther(t *testing.T) {
-	r := explain(t, line(0, "error", "surprise", "")+"etcd watch ended: context canceled\n")
-	if strings.Contains(r.Summary, "harmless") || !strings.Contains(r.Summary, "may matter") {
-		t.Error(r.Summary)
-	}
-}
-
-func TestAFirstStartIsNoRestart(t *testing.T) {
-	r := Report{Timeline: []Event{{Member: "m", Kind: becameLeader.kind, Count: 1}, {Member: "m", Kind: started.kind, Count: 1}}}
-	if n := r.restarts(); n != 0 {
-		t.Errorf("%d restarts", n)
 	}
 }

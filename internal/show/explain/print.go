@@ -1,3 +1,5 @@
+// Package explain prints what the logs of etcd's members show, and the progress of reading them. It
+// has no judgement of its own: package logs finds, and package check advises.
 package explain
 
 import (
@@ -5,19 +7,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
 // Formats are those that Write knows.
 var Formats = []string{"text", "markdown", "json"}
 
 // Write prints a report in one of the Formats.
-func Write(w io.Writer, format string, r Report) error {
+func Write(w io.Writer, format string, r logs.Report) error {
 	if format == "json" {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
@@ -34,86 +40,176 @@ func Write(w io.Writer, format string, r Report) error {
 	return err
 }
 
-func (f Finding) details() []string {
-	var details []string
-	if !f.From.IsZero() {
-		details = append(details, "When: "+span(f.From, f.To)+" UTC")
+// sections begin with the answer: the causes, and what to do. The rest is for those who read on.
+func sections(r logs.Report) []display.Section {
+	faults, remarks := check.Split(withTimes(r.Findings))
+	why, details := explanation(check.Folded(faults))
+	if r.Unread != "" && r.Unread != r.Summary {
+		why.Items = append(why.Items, display.Item{Text: r.Unread})
 	}
-	return append(append(details, f.Figures...), "Next: "+f.Next.Text)
+
+	return []display.Section{
+		why,
+		{Title: "Next steps", Items: display.Steps(r.Steps)},
+		details,
+		remarkSection(remarks),
+		{Title: "Timeline", Table: timelineTable(r.Timeline)},
+		{Title: "Expensive requests", Table: requestTable(r.Expensive)},
+		{Title: "Requests that only waited", Table: requestTable(r.Victims)},
+		warningSection(r.Warnings),
+		versionSection(r.Versions),
+		{Title: "Notes", Items: lines(r.Notes)},
+		inputSection(r),
+	}
 }
 
-func sections(r Report) []display.Section {
-	all := []display.Section{{Title: "Why"}}
-	for _, f := range r.Findings {
-		all[0].Items = append(all[0].Items, display.Item{Text: f.Text, Details: f.details(), Commands: f.Next.Commands, Runbook: f.Runbook})
-	}
-	if len(r.Timeline) > 0 {
-		all = append(all, display.Section{Title: "Timeline", Table: timelineTable(r.Timeline)})
-	}
-	if len(r.Expensive) > 0 {
-		all = append(all, display.Section{Title: "Expensive requests", Table: requestTable(r.Expensive)})
-	}
-	if len(r.Victims) > 0 {
-		all = append(all, display.Section{Title: "Requests that only waited", Table: requestTable(r.Victims)})
-	}
-	if len(r.Warnings) > 0 {
-		warnings := display.Section{Title: "Other warnings and errors"}
-		for _, w := range r.Warnings {
-			warnings.Items = append(warnings.Items, display.Item{Text: fmt.Sprintf("%s like: %s. %s", count(w.Count, "line"), strings.TrimSuffix(w.Text, "."), cmp.Or(w.Meaning, "There is no rule for this."))})
+// withTimes returns the findings with their period as a further figure.
+func withTimes(found []logs.Finding) (all []check.Finding) {
+	for _, f := range found {
+		if !f.From.IsZero() {
+			f.Figures = slices.Concat(f.Figures, []string{"When: " + span(f.From, f.To) + " UTC"})
 		}
-		all = append(all, warnings)
+		f.Ended = time.Time{} // A log has no present from which an age could be counted.
+		all = append(all, f.Finding)
 	}
-	if len(r.Notes) > 0 {
-		all = append(all, display.Section{Title: "Notes", Items: lines(r.Notes)})
+	return all
+}
+
+func itemOf(f check.Finding) display.Item {
+	return display.Item{Word: string(f.Severity), Text: f.Sentence(time.Time{}) + tag(f.ID)}
+}
+
+// tag shows the ID by which the reference knows a finding.
+func tag(id check.ID) string {
+	if id == "" {
+		return ""
+	}
+	return " [" + string(id) + "]"
+}
+
+// firstScreenLines is how many lines the findings may take with their figures, so that the first
+// step is still on a screen of 24, although quoted lines are long.
+const firstScreenLines = 7
+
+// explanation returns the findings with the figures that fit the first screen, and the other figures.
+func explanation(faults []check.Finding) (why, details display.Section) {
+	why.Title, details.Title = "Why", "Details"
+	room := firstScreenLines - len(faults)
+	for _, f := range faults {
+		item, shown := itemOf(f), min(len(f.Figures), max(room, 0))
+		item.Details, room = f.Figures[:shown], room-shown
+		why.Items = append(why.Items, item)
+
+		if shown < len(f.Figures) || f.Runbook != "" {
+			details.Items = append(details.Items, display.Item{Text: strings.TrimSpace(f.Member + tag(f.ID)), Details: f.Figures[shown:], Runbook: f.Runbook})
+		}
+	}
+	return why, details
+}
+
+func remarkSection(remarks []check.Finding) display.Section {
+	s := display.Section{Title: "Worth knowing"}
+	for _, f := range remarks {
+		item := itemOf(f)
+		item.Details, item.Runbook = slices.Clone(f.Figures), f.Runbook
+		for _, step := range f.Steps {
+			item.Details = append(item.Details, "Next: "+step.String())
+		}
+		s.Items = append(s.Items, item)
+	}
+	return s
+}
+
+func warningSection(warnings []logs.Warning) display.Section {
+	s := display.Section{Title: "Other warnings and errors"}
+	for _, w := range warnings {
+		quoted := display.Count(w.Count, "line") + " like: " + strings.TrimSuffix(w.Text, ".") + ". "
+		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "There is no rule for this.") + tag(w.ID)})
+	}
+	return s
+}
+
+// versionSection has one line for all known bugs, of which an old release has twenty. One that fits a
+// finding is among the figures of that finding.
+func versionSection(versions []check.Finding) display.Section {
+	s := display.Section{Title: "Versions"}
+	var bugs int
+	var steps []string
+	for _, f := range versions {
+		if f.ID == check.KnownDefect && f.Severity != cluster.Critical {
+			bugs++
+		} else {
+			s.Items = append(s.Items, itemOf(f))
+		}
+		if next := "Next: " + f.Steps[0].String(); !slices.Contains(steps, next) {
+			steps = append(steps, next)
+		}
 	}
 
-	read := display.Section{Title: "Read"}
+	if bugs > 0 {
+		text := "Later releases fix " + display.Count(bugs, "known bug") + " that can lose or leak data, or stall clients; --format=json lists them."
+		s.Items = append(s.Items, display.Item{Word: string(cluster.Warning), Text: text + tag(check.KnownDefect)})
+	}
+	s.Items = append(s.Items, lines(steps)...)
+	return s
+}
+
+func inputSection(r logs.Report) display.Section {
+	s := display.Section{Title: "Read"}
 	for _, in := range r.Inputs {
-		read.Items = append(read.Items, display.Item{Text: in.Name + ", " + describeLines(in.Lines)})
+		s.Items = append(s.Items, display.Item{Text: in.Name + ", " + in.Describe()})
 	}
 	if !r.From.IsZero() {
-		read.Items = append(read.Items, display.Item{Text: "Period: " + span(r.From, r.To) + " UTC"})
+		s.Items = append(s.Items, display.Item{Text: "Period: " + span(r.From, r.To) + " UTC"})
 	}
-	return append(all, read)
+	return s
 }
 
-func timelineTable(events []Event) [][]string {
+func timelineTable(events []logs.Event) [][]string {
+	if len(events) == 0 {
+		return nil
+	}
+
 	table := [][]string{{"time (UTC)", "member", "event"}}
 	for _, e := range events {
 		text := e.Text
 		switch {
 		case e.Count > 1 && e.LongestSeconds > 0:
-			text += fmt.Sprintf(": %s, up to %s", count(e.Count, "time"), seconds(e.LongestSeconds))
+			text += fmt.Sprintf(": %s, up to %s", display.Count(e.Count, "time"), display.Seconds(e.LongestSeconds))
 		case e.Count > 1:
-			text += ": " + count(e.Count, "time")
+			text += ": " + display.Count(e.Count, "time")
 		case e.LongestSeconds > 0:
-			text += ": " + seconds(e.LongestSeconds)
+			text += ": " + display.Seconds(e.LongestSeconds)
 		}
 		table = append(table, []string{span(e.From, e.To), e.Member, text})
 	}
 	return table
 }
 
-func requestTable(groups []Requests) [][]string {
+func requestTable(groups []logs.Requests) [][]string {
+	if len(groups) == 0 {
+		return nil
+	}
+
 	table := [][]string{{"prefix or resource", "request", "count", "total", "longest", "largest", "keys", "callers"}}
 	for _, g := range groups {
 		largest, keys := "-", "-"
 		if g.LargestBytes > 0 {
-			largest = size(g.LargestBytes)
+			largest = display.Bytes(float64(g.LargestBytes))
 		}
 		if g.MostKeys > 0 {
 			keys = humanize.Comma(g.MostKeys)
 		}
 
 		table = append(table, []string{
-			g.Group, g.Operation, humanize.Comma(g.Count), seconds(g.TotalSeconds), seconds(g.LongestSeconds),
+			g.Group, g.Operation, humanize.Comma(g.Count), display.Seconds(g.TotalSeconds), display.Seconds(g.LongestSeconds),
 			largest, keys, cmp.Or(describeCallers(g.Callers), "not logged"),
 		})
 	}
 	return table
 }
 
-func describeCallers(callers []Caller) string {
+func describeCallers(callers []logs.Caller) string {
 	const shown = 3
 	var words []string
 	for _, c := range callers[:min(len(callers), shown)] {

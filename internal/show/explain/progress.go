@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // Progress counts the bytes that have been read.
@@ -64,7 +66,7 @@ func (p *Progress) Show(terminal io.Writer, interval time.Duration) (stop func()
 func (p *Progress) line() string {
 	read := p.read.Load()
 	if p.Total == 0 {
-		return "Read " + size(read) + "; waiting for the end of the input"
+		return "Read " + display.Bytes(float64(read)) + "; waiting for the end of the input"
 	}
-	return fmt.Sprintf("Read %s of %s (%d%%)", size(read), size(p.Total), min(100, 100*read/p.Total))
+	return fmt.Sprintf("Read %s of %s (%d%%)", display.Bytes(float64(read)), display.Bytes(float64(p.Total)), min(100, 100*read/p.Total))
 }

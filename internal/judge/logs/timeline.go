@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -73,7 +73,11 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		m.defrag = moment{}
 		note(defragmented, nil, took).defrags.add(took)
 	case "finished scheduled compaction":
-		note(compacted, nil, e.Duration("took")).compactions.add(e.Duration("took"))
+		s := note(compacted, nil, e.Duration("took"))
+		s.compactions.add(e.Duration("took"))
+		if e.Lacks("took") {
+			s.cutOff++
+		}
 	case "sending database snapshot", "sending database snapshot to client":
 		note(snapshotOut, nil, 0)
 	case "applied snapshot":
@@ -127,15 +131,6 @@ func raftEvent(message []byte) (t *eventType, peer []byte) {
 		return newLeader, []byte(words[6])
 	}
 	return nil, nil
-}
-
-// learnFromRaft takes the ID of a member from "raft.node: ID ...", if no other line has had it.
-func (ms *members) learnFromRaft(m *member, message []byte) {
-	rest, ok := bytes.CutPrefix(message, []byte("raft.node: "))
-	id, _, _ := bytes.Cut(rest, []byte(" "))
-	if ok && m.id == "" && len(id) <= maxID && ms.withID(string(id)) == nil {
-		m.id = string(id)
-	}
 }
 
 type eventKey struct {
@@ -240,7 +235,7 @@ func (a *Analysis) reportTimeline() []Event {
 			text = fmt.Sprintf(text, cmp.Or(a.members.peer(e.peer), "a peer"))
 		}
 		events = append(events, Event{
-			From: e.from, To: e.to, Member: e.member.label, Kind: e.typ.kind, Text: text, Count: e.took.n, LongestSeconds: e.took.longest.Seconds(),
+			From: e.from, To: e.to, Member: e.member.shown(), Kind: e.typ.kind, Text: text, Count: e.took.n, LongestSeconds: e.took.longest.Seconds(),
 		})
 	}
 	return events

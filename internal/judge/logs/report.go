@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"cmp"
@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // StandardInput is the name of the log that is not a file.
@@ -17,9 +19,13 @@ const StandardInput = "standard input"
 
 // Report is the result. All text in it is safe to print, on one line.
 type Report struct {
-	Summary  string    `json:"summary"`
-	Unread   string    `json:"unread,omitempty"` // set if most of the input was not understood
-	Findings []Finding `json:"findings"`         // the most important first
+	Summary  string         `json:"summary"`
+	Unread   string         `json:"unread,omitempty"` // set if most of the input was not understood
+	Findings []Finding      `json:"findings"`         // the deepest cause first
+	Steps    []display.Step `json:"steps"`            // for the whole situation
+	// Versions are remarks on the releases in the logs. They are apart, so that a quiet log has no findings.
+	Versions []check.Finding `json:"versions"`
+
 	From     time.Time `json:"from,omitzero"`
 	To       time.Time `json:"to,omitzero"`
 	Members  []Member  `json:"members"`
@@ -32,26 +38,9 @@ type Report struct {
 
 	Inputs []Input  `json:"inputs"`
 	Notes  []string `json:"notes"`
-}
 
-// Finding is a cause of slowness, or a problem that etcd has named.
-type Finding struct {
-	Kind    string    `json:"kind"`             // a cause.Kind, or that of a problemType
-	Member  string    `json:"member,omitempty"` // empty for the whole cluster
-	Text    string    `json:"text"`
-	From    time.Time `json:"from,omitzero"`
-	To      time.Time `json:"to,omitzero"`
-	Figures []string  `json:"figures"`
-	Next    Step      `json:"next"`
-	Runbook string    `json:"runbook,omitempty"` // a URL
-
-	harmless bool
-}
-
-// Step is what to do next.
-type Step struct {
-	Text     string   `json:"text"`
-	Commands []string `json:"commands"`
+	// Evidence has all findings before the verdict, for one that also takes other evidence.
+	Evidence check.Logs `json:"-"`
 }
 
 // Member is a member whose log was read.
@@ -118,45 +107,49 @@ func (a *Analysis) Report() (Report, error) {
 	}
 	r.Expensive, r.Victims = a.reportGroups(true), a.reportGroups(false)
 
-	urgent, minor := a.reportProblems()
-	named, unknown := a.reportCauses()
-	unknown = append(slices.DeleteFunc(unknown, a.explainedByCertificates), a.reportClientErrors()...)
-	r.Findings = slices.Concat([]Finding{}, urgent, named, minor, unknown)
-	r.Findings = append([]Finding{}, r.Findings[:min(len(r.Findings), shownFindings)]...)
-	r.Timeline = a.reportTimeline()
-	r.Notes = a.notes(r, len(urgent)+len(named)+len(minor)+len(unknown))
+	found := a.findings()
+	r.Evidence = a.evidence(slices.Concat(found, a.knownWarnings()))
+	r.Findings, r.Versions, r.Steps = conclude(found, r.Evidence)
+	r.Findings, r.Versions = r.Findings[:min(len(found), shownFindings)], append([]check.Finding{}, r.Versions...)
 
+	r.Timeline = a.reportTimeline()
+	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.notes(r, len(found)))
 	a.summarize(&r)
+
+	r.Evidence.Notes = a.notesOnInput()
+	if r.Unread != "" {
+		r.Evidence.Notes = append(r.Evidence.Notes, r.Unread)
+	}
 	return r, nil
 }
 
 // summarize never calls a log quiet that has open warnings or was not read.
 func (a *Analysis) summarize(r *Report) {
 	var open int64
-	r.Warnings, open = a.reportWarnings()
+	r.Warnings, open = a.reportWarnings(r.Evidence)
 	lines := r.lines()
-	r.Summary = "No slow request, stall or failure is in the " + count(lines.Etcd, "line") + " of etcd."
+	r.Summary = "No slow request, stall or failure is in the " + display.Count(lines.Etcd, "line") + " of etcd."
 	if open > 0 {
-		r.Summary = "No slow request or stall is in the log, but " + count(open, "line") + " with a warning or error that may matter: see below."
+		r.Summary = "No slow request or stall is in the log, but " + display.Count(open, "line") + " with a warning or error that may matter: see below."
 	}
 	if n := r.restarts(); n > 0 {
-		r.Summary += " The timeline has " + count(n, "restart") + " of a member, during which its clients get errors."
+		r.Summary += " The timeline has " + display.Count(n, "restart") + " of a member, during which its clients get errors."
 	}
 	if skipped := lines.NotUnderstood + lines.TooLong; skipped > 0 {
-		r.Summary += " Nothing is known about " + count(skipped, "other line") + "."
+		r.Summary += " Nothing is known about " + display.Count(skipped, "other line") + "."
 	}
 	if slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Error != "" || in.Lines.Etcd == 0 }) {
 		r.Summary += " A part of the input could not be used: see the notes."
 	}
 
-	// Harmless errors of clients come last, so if one is first, there is no other finding.
+	// Harmless errors of clients come last, so if one is first, there is no other kind of finding.
 	harmless := len(r.Findings) > 0 && r.Findings[0].harmless
 	if len(r.Findings) > 0 && (!harmless || lines.Etcd == 0) {
 		r.Summary = r.Findings[0].Text
 	}
 
 	if unread := lines.NotUnderstood + lines.TooLong + lines.CutOff; (lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total() || lines.TooLong > lines.Etcd {
-		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.", unread, count(lines.Total(), "line"), oneEntryALine)
+		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.", unread, display.Count(lines.Total(), "line"), oneEntryALine)
 		if len(r.Findings) == 0 {
 			r.Summary = r.Unread
 		}
@@ -177,7 +170,7 @@ func (a *Analysis) nothingRead() error {
 		case in.Lines.Total() == 0:
 			all = append(all, fmt.Errorf("%s is empty", in.Name))
 		default:
-			all = append(all, fmt.Errorf("%s has no line of etcd: %s", in.Name, describeLines(in.Lines)))
+			all = append(all, fmt.Errorf("%s has no line of etcd: %s", in.Name, in.Describe()))
 			if in.Lines.NotUnderstood+in.Lines.TooLong > 0 {
 				all = append(all, errors.New(oneEntryALine))
 			}
@@ -269,9 +262,8 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 	return all
 }
 
-// notes says what the report cannot show.
-func (a *Analysis) notes(r Report, findings int) []string {
-	notes := []string{}
+// notesOnInput says what could not be read, or not be assigned to a member.
+func (a *Analysis) notesOnInput() (notes []string) {
 	add := func(when bool, text string) {
 		if when {
 			notes = append(notes, text)
@@ -281,11 +273,24 @@ func (a *Analysis) notes(r Report, findings int) []string {
 	for _, in := range a.inputs {
 		add(in.Error != "", fmt.Sprintf("%s could not be read to its end: %s.", in.Name, in.Error))
 		add(in.Lines.Etcd == 0, in.Name+" is not a log of etcd itself, so it does not show the state of the members.")
-		add(in.Lines.Exported > 0, "The labels in "+in.Name+" were not read, so members may be mixed up. Export one file for each member.")
+		add(in.Lines.Exported > 0, "No host or pod was found in the labels of "+in.Name+", so members may be mixed up. Export one file for each member.")
 	}
+	add(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.mixed }),
+		"The lines of several members are mixed, and no host or pod tells them apart, so no member is named. Give each member its own file.")
 	add(a.members.overflow, fmt.Sprintf("Only %d members are told apart; the last one has the lines of the others.", maxMembers))
-	add(findings > len(r.Findings), count(int64(findings-len(r.Findings)), "less important finding")+" did not fit.")
-	add(a.timeline.dropped > 0, count(a.timeline.dropped, "event")+" did not fit into the timeline.")
+	return notes
+}
+
+// notes says what else the report cannot show.
+func (a *Analysis) notes(r Report, findings int) (notes []string) {
+	add := func(when bool, text string) {
+		if when {
+			notes = append(notes, text)
+		}
+	}
+
+	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" did not fit.")
+	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" did not fit into the timeline.")
 	add(a.periods.width > episodeLength*firstWidth, fmt.Sprintf("The log is so long that it was judged in periods of %s. A shorter part gives a more exact answer.",
 		time.Duration(a.periods.width)*time.Second))
 	add(r.lines().WithoutZone > 0, "Some times have no zone in the log. They are shown as they are, and merged as if they were UTC.")

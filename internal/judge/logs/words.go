@@ -1,14 +1,13 @@
-package explain
+package logs
 
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
 // maxText limits the bytes that are kept of a key, a name or an error.
@@ -27,44 +26,24 @@ var lineBreaks = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
 // printable returns text from a log so that it can neither control a terminal nor begin a line.
 func printable(text string) string { return lineBreaks.Replace(textfile.Visible(text)) }
 
-// count returns "1 line" or "1,200 lines".
-func count(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return humanize.Comma(n) + " " + noun + "s"
-}
-
-func duration(d time.Duration) string { return seconds(d.Seconds()) }
-
-func seconds(s float64) string {
-	switch {
-	case s < 0.001:
-		return "under 1 ms"
-	case s < 1:
-		return fmt.Sprintf("%.0f ms", s*1000)
-	case s < 100:
-		return fmt.Sprintf("%.1f s", s)
-	}
-	return humanize.Comma(int64(s)) + " s"
-}
-
-func size(bytes int64) string { return humanize.IBytes(uint64(max(0, bytes))) }
+func capitalised(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 // upTo returns "3 syncs, up to 1.5 s".
 func (t tally) upTo(noun string) string {
 	if t.longest == 0 {
-		return count(t.n, noun) + " of unknown length"
+		return display.Count(t.n, noun) + " of unknown length"
 	}
 	if t.n == 1 {
-		return count(1, noun) + " of " + duration(t.longest)
+		return display.Count(1, noun) + " of " + display.Seconds(t.longest.Seconds())
 	}
-	return count(t.n, noun) + " of up to " + duration(t.longest)
+	return display.Count(t.n, noun) + " of up to " + display.Seconds(t.longest.Seconds())
 }
 
-func describeLines(c etcdlog.Counts) string {
+// Describe says what became of the lines of a log.
+func (in Input) Describe() string {
+	c := in.Lines
 	text := fmt.Sprintf("%s: %s of etcd, %s of other programs, %s not understood",
-		count(c.Total(), "line"), humanize.Comma(c.Etcd), humanize.Comma(c.OtherPrograms), humanize.Comma(c.NotUnderstood))
+		display.Count(c.Total(), "line"), humanize.Comma(c.Etcd), humanize.Comma(c.OtherPrograms), humanize.Comma(c.NotUnderstood))
 	if c.FirstNotUnderstood > 0 {
 		text += fmt.Sprintf(" (the first is line %d)", c.FirstNotUnderstood)
 	}

@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ type signs struct {
 
 	slow       tally // all slow requests
 	traced     int64 // those with a trace
+	cutOff     int64 // lines that have lost a size or a duration
 	waits      tally // spent their time waiting for raft
 	applies    tally // small writes whose apply was slow
 	locked     tally // small requests that were slow in the store
@@ -89,7 +90,7 @@ const slowStep = 50 * time.Millisecond
 func (s *signs) addRequest(r *request, group string) {
 	s.slow.add(r.took)
 	s.firstSlow, s.lastSlow = earliest(s.firstSlow, r.end), latest(s.lastSlow, r.end)
-	if r.lines&traceLine != 0 {
+	if r.lines&traceLine != 0 && !r.stepsLost {
 		s.traced++
 	}
 	if r.revision > 0 && r.op != opRead {
@@ -105,6 +106,8 @@ func (s *signs) addRequest(r *request, group string) {
 		s.largeReads.addRequest(r, group)
 	case worked:
 		s.bigWrites.addRequest(r, group)
+	case r.sizeLost:
+		s.cutOff++
 	case r.steps.computing >= slowStep && r.keys < manyKeys:
 		s.starved.add(r.steps.computing)
 	case r.applying > 0:
@@ -162,6 +165,7 @@ func (s *signs) merge(o *signs) {
 
 	s.unloggedWrites += o.unloggedWrites
 	s.traced += o.traced
+	s.cutOff += o.cutOff
 	s.readIndex += o.readIndex
 	s.elections += o.elections
 	s.restarts += o.restarts

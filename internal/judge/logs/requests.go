@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -45,6 +45,8 @@ type request struct {
 	applying time.Duration // how long a write was applied, if that was slow
 	steps    steps
 
+	sizeLost, stepsLost bool // the line was cut off before them
+
 	// Since etcd 3.7, all traces have the same message, and so are sampled like other frequent lines.
 	sampleable bool
 	unlogged   int // the requests like this one that sampling has left out
@@ -80,6 +82,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 	content, response := e.Text("request"), e.Text("response")
 	r.lines, r.took, r.key = applyLine, e.Duration("took"), firstKey(content)
 	r.keys = numberAfter(response, "range_response_count:")
+	r.sizeLost = e.Lacks("response") || r.took == 0
 
 	// A request that went through raft has a header.
 	if !bytes.HasPrefix(content, []byte("header:")) && len(content) > 0 {
@@ -100,6 +103,7 @@ func (r *request) readStats(e *etcdlog.Entry) {
 	content, method := e.Text("request content"), e.Text("response type")
 	r.lines, r.took, r.key = statsLine, e.Duration("time spent"), firstKey(content)
 	r.caller, r.keys = e.Text("remote"), e.Number("response count")
+	r.sizeLost = e.Lacks("request content") || r.took == 0
 
 	switch string(method[bytes.LastIndexByte(method, '/')+1:]) {
 	case "Range":
@@ -144,7 +148,7 @@ func (r *request) readTrace(e *etcdlog.Entry, name []byte) {
 	}
 
 	r.lines, r.took, r.revision = traceLine, e.Duration("duration"), numberAfter(detail, "response_revision:")
-	r.steps = readSteps(e.Raw("steps"))
+	r.steps, r.stepsLost = readSteps(e.Raw("steps")), e.Lacks("steps")
 }
 
 func writeOperation(content []byte) operation {

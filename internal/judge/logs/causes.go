@@ -1,10 +1,8 @@
-package explain
+package logs
 
 import (
 	"slices"
 	"time"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 )
 
 // reason is a way in which a log can show a cause. Several may show the same kind.
@@ -30,9 +28,6 @@ type suspect struct {
 	reason reason
 	member *member
 }
-
-// kindOfPeerDown is the only kind here that is not one of slowness.
-const kindOfPeerDown cause.Kind = "peer_down"
 
 // judge returns the causes that an episode shows. Almost every cause leaves the signs of the others
 // too, so each member gets the one that explains the rest, and only if its signs are strong.
@@ -124,6 +119,10 @@ func reasonsOf(s, total *signs, flooded bool) []reason {
 	// A slow disk makes a compaction slow too, but then requests are slow for longer than it lasts.
 	case s.compactions.longest >= 500*time.Millisecond && inStore > 0 && matters(s.compactions) && s.to.Sub(s.from).Seconds() <= s.compactions.sum+1:
 		return []reason{byCompaction}
+
+	// The rest holds only if requests were small and compactions short, which a line that is cut off does not show.
+	case s.cutOff > 0:
+		return nil
 
 	case s.starved.n >= 3 && 10*s.starved.n >= s.slow.n:
 		return []reason{byStarvation}

@@ -1,8 +1,6 @@
-package explain
+package logs
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -12,10 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode"
-	"unicode/utf8"
-
-	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
 var start = time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
@@ -239,95 +233,4 @@ func TestMemoryIsBounded(t *testing.T) {
 	if victims != rounds || len(r.Expensive) != 1 || r.Expensive[0].Group != "/late/" {
 		t.Errorf("%d victims, expensive %+v", victims, r.Expensive)
 	}
-}
-
-func TestRunbooksExist(t *testing.T) {
-	var links []string
-	for _, p := range problemTypes {
-		links = append(links, runbookURL(p.runbook))
-	}
-	for _, m := range meanings {
-		if m.runbook != "" {
-			links = append(links, runbookURL(m.runbook))
-		}
-	}
-	for r := range unexplained + 1 {
-		e := &evidence{suspect: suspect{reason: r}, signs: episode{}}
-		if r <= byStarvation && r != byFlood {
-			e.member = &member{}
-			e.signs.add(e.member, &signs{})
-		}
-		links = append(links, New(start).describe(e).Runbook)
-	}
-
-	for _, link := range links {
-		name, section, _ := strings.Cut(strings.Replace(strings.TrimPrefix(link, runbooks), ".md", "", 1), "#")
-		page, err := docs.Runbook(name)
-		if manual, ok := strings.CutPrefix(name, docs.URL); ok {
-			page, err = os.ReadFile("../../../docs/" + manual + ".md")
-		}
-		if err != nil || section != "" && !strings.Contains(strings.ToLower(string(page)), "# "+strings.ReplaceAll(section, "-", " ")+"\n") {
-			t.Errorf("%s does not exist: %v", link, err)
-		}
-	}
-}
-
-func TestKeysStayText(t *testing.T) {
-	r := explain(t, slowRead(0, "/\x1b[2J\n\u202e<b>|`x`/", 2*time.Second, 9<<20))
-	for format, want := range map[string]string{"text": `/\u001b[2J\u000a\u202e<b>|`, "markdown": "&lt;b&gt;\\|\\`x"} {
-		var out strings.Builder
-		if err := Write(&out, format, r); err != nil || !strings.Contains(out.String(), want) {
-			t.Errorf("%s lacks %s: %v\n%s", format, want, err, &out)
-		}
-	}
-}
-
-func TestProgress(t *testing.T) {
-	p := &Progress{Total: 4096}
-	if _, err := io.Copy(io.Discard, p.Count(t.Context(), strings.NewReader(strings.Repeat("x", 1024)))); err != nil {
-		t.Fatal(err)
-	}
-
-	screen, terminal := io.Pipe()
-	stop := p.Show(terminal, time.Millisecond)
-	first := make([]byte, 100)
-	n, _ := screen.Read(first)
-	go func() {
-		stop()
-		terminal.Close()
-	}()
-	rest, _ := io.ReadAll(screen)
-	if !bytes.Contains(first[:n], []byte("1.0 KiB of 4.0 KiB (25%)")) || !bytes.HasSuffix(rest, []byte("   \r")) {
-		t.Errorf("got %q, then %q", first[:n], rest)
-	}
-}
-
-func FuzzExplain(f *testing.F) {
-	f.Add(slowRead(0, "/registry/a.b/\x1b[2J", time.Second, 9<<20))
-	f.Add("[pod/\u202e/c] " + line(0, "fatal", "x", `,"local-member-id":"ab","error":"\u001b"`))
-	f.Add(line(0, "info", "trace[1] put", `,"detail":"{key:\u001b; req_size:9; }","duration":"1s","steps":["'a' (duration: 1s)"]`))
-	f.Add(line(0, "info", "raft.node: a changed leader from b to c at term 2", "") + line(0, "warn", "request stats", `,"remote":"\u009b:1"`))
-	f.Add(`2026-03-04 11:12:13.000000 W | etcdserver: request "header:<> put:<key:\"a\" >" with result "size:4" took too long (1s)`)
-	f.Add("2026-03-04T11:12:13Z stderr P {\"log\":\"<3>Mar 04 11:12:13 h \n2026-03-04T11:12:13Z stderr F etcd[1]: panic: x\"}")
-	f.Add("2026-03-04T11:12:13.000+0100\twarn\twal/wal.go:1\tslow fdatasync\t{\"took\": \"2s\"}\n{\"MESSAGE\":[104,105]}")
-
-	f.Fuzz(func(t *testing.T, log string) {
-		a := New(start)
-		if err := a.Read("f", strings.NewReader(log)); err != nil {
-			return
-		}
-		r, err := a.Report()
-		if err != nil {
-			return
-		}
-
-		controls := func(c rune) bool { return unicode.IsControl(c) && c != '\n' || unicode.Is(unicode.Bidi_Control, c) }
-		for _, format := range Formats {
-			var out bytes.Buffer
-			err := Write(&out, format, r)
-			if text := out.Bytes(); err != nil || !utf8.Valid(text) || bytes.ContainsFunc(text, controls) || format == "json" && !json.Valid(text) {
-				t.Fatalf("%s: %v: %q", format, err, text)
-			}
-		}
-	})
 }

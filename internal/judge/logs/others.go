@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // The meanings of a failure that mentions etcd and has none of the known phrases.
 var (
-	someTimeout = meaning{runbook: "platforms", text: "Another program names a timeout in a line about etcd: something did not answer in time. That does not say why: " +
-		"etcd may be slow, unreachable or without a quorum, or the fault may be in a proxy, the gRPC gateway or that program."}
-	someRefusal = meaning{runbook: "platforms", text: "Another program says in a line about etcd that something was refused. If it was a connection, the member is down, the address is wrong, or a firewall rejects it."}
-	someTLS     = meaning{runbook: "platforms", text: "Another program names TLS or a certificate in a failure about etcd. The usual reasons are a missing or wrong CA, certificate or key, or TLS on only one side."}
-	noRule      = meaning{runbook: "platforms", text: "Another program reports a failure that mentions etcd. There is no rule for it, and it does not show whether etcd is at fault."}
+	someTimeout = meaning{id: check.OtherTimeout}
+	someRefusal = meaning{id: check.OtherRefusal}
+	someTLS     = meaning{id: check.OtherTLSFailure}
+	noRule      = meaning{id: check.OtherFailure}
 )
 
 // addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
@@ -35,10 +35,10 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		return false
 	}
 
-	r := a.clientErrors[m.text]
+	r := a.clientErrors[m.sentences()]
 	if r == nil {
 		r = &repeats{meaning: m, quote: quoteLine(line), variants: map[string]*repeats{}}
-		a.clientErrors[m.text] = r
+		a.clientErrors[m.sentences()] = r
 	}
 	r.count++
 	if general {

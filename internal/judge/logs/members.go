@@ -1,7 +1,6 @@
-package explain
+package logs
 
 import (
-	"bytes"
 	"cmp"
 	"path/filepath"
 	"slices"
@@ -20,12 +19,20 @@ const maxID = 16
 // unnamed is the label of a member about which nothing is known.
 const unnamed = "the member"
 
+// someMember stands for the writer of a line in a log in which members cannot be told apart.
+const someMember = "a member"
+
 // member is the writer of some lines.
 type member struct {
-	id, name, version string  // empty until a line has them
+	id, name, version string // empty until a line has them
+	clusterID         string
+	voters            int     // in its last configuration; 0 if it has logged none
 	source, file      string  // source is in the prefix of its lines
 	same              *member // set if it has turned out to be an earlier one, as with rotated logs
 	label             string  // set when all logs have been read
+
+	mixed  bool // lines of other members may have been taken for its own
+	parted bool // since the last line with its ID, the log of another process may have begun
 
 	lines     int64
 	lastAt    time.Time // of its last line
@@ -33,6 +40,7 @@ type member struct {
 	readyAt   moment // when it last began to serve clients
 	serving   bool   // its process has served clients, and has not ended since
 	fatalAt   moment
+	lastWords lastWords
 	recent    recentRequests
 	defrag    moment // when a defragmentation began that has not ended
 }
@@ -68,13 +76,20 @@ func (ms *members) of(e *etcdlog.Entry) *member {
 		ms.assign(source, m)
 	}
 
-	if name := e.Text("name"); name != nil && string(e.Message) == "starting an etcd server" && m.name != "" && m.name != clip(name) {
+	// Logs that were joined go back in time, or have a gap.
+	gap := e.Time.Sub(m.lastAt)
+	m.parted = m.parted || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
+
+	if name := nameAtStart(e); name != "" && m.name != "" && m.name != name {
 		m = ms.create(string(source))
 		ms.assign(source, m)
 	}
-	if id := e.Text("local-member-id"); len(id) > 1 && len(id) <= maxID && string(id) != m.id {
-		m = ms.identify(m, string(id))
-		ms.assign(source, m)
+	if id := e.Text("local-member-id"); len(id) > 1 && len(id) <= maxID {
+		if string(id) != m.id {
+			m = ms.identify(m, string(id))
+			ms.assign(source, m)
+		}
+		m.parted = false
 	}
 
 	m.learn(e)
@@ -111,10 +126,16 @@ func (ms *members) create(source string) *member {
 
 // identify returns the member with that ID, which has appeared among the lines of current.
 func (ms *members) identify(current *member, id string) *member {
+	// Two members take turns under one prefix, so a line without an ID may be of either.
+	mixed := current.mixed || current.id != "" && !current.parted
+	current.mixed = mixed
+
 	if known := ms.withID(id); known != nil {
+		known.mixed = known.mixed || mixed
 		if current.id == "" && !ms.overflow {
 			current.same = known
 			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
+			known.voters = cmp.Or(known.voters, current.voters)
 			known.lines += current.lines
 		}
 		return known
@@ -123,7 +144,7 @@ func (ms *members) identify(current *member, id string) *member {
 	if current.id != "" {
 		current = ms.create(current.source)
 	}
-	current.id = cmp.Or(current.id, id)
+	current.id, current.mixed = cmp.Or(current.id, id), mixed
 	return current
 }
 
@@ -134,17 +155,6 @@ func (ms *members) withID(id string) *member {
 		}
 	}
 	return nil
-}
-
-// learn takes the name and the version from the lines that have them.
-func (m *member) learn(e *etcdlog.Entry) {
-	switch string(e.Message) {
-	case "starting an etcd server", "published local member to cluster through raft":
-		_, published, _ := bytes.Cut(e.Text("local-member-attributes"), []byte("Name:"))
-		published, _, _ = bytes.Cut(published, []byte(" ClientURLs"))
-		m.name = cmp.Or(clip(e.Text("name")), clip(published), m.name)
-		m.version = cmp.Or(clip(e.Text("etcd-version")), m.version)
-	}
 }
 
 func (ms *members) distinct() []*member {
@@ -183,3 +193,30 @@ func (ms *members) peer(id string) string {
 	}
 	return printable(id)
 }
+
+// shown returns the label under which the lines of a member are quoted.
+func (m *member) shown() string {
+	if m.mixed {
+		return someMember
+	}
+	return m.label
+}
+
+// identity returns the member of a finding; "" if the log does not identify it.
+func (m *member) identity() string {
+	if m.mixed || m.label == unnamed {
+		return ""
+	}
+	return m.label
+}
+
+// called returns how a sentence refers to a member.
+func (m *member) called() string {
+	if m.identity() == "" {
+		return m.shown()
+	}
+	return "member " + m.label
+}
+
+// sentence begins a sentence with a member.
+func (m *member) sentence(rest string) string { return capitalised(m.called()) + " " + rest }

@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"regexp"
@@ -7,16 +7,11 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-const (
-	certificateRejected = "certificate_rejected"
-	certificateSteps    = "tasks#members-reject-certificates"
-
-	// fewRejections can come from a person or a scanner. Peers retry several times a second.
-	fewRejections = 2
-)
+// fewRejections can come from a person or a scanner. Peers retry several times a second.
+const fewRejections = 2
 
 // betweenPeers reports whether a line about a certificate concerns a connection between members.
 func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
@@ -33,7 +28,7 @@ func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
 
 // keepsFromJoining reports whether p is why the member of other could not ask its peers for the member list.
 func (p *problem) keepsFromJoining(other *problem) bool {
-	return p.ofPeers > 0 && other.typ.kind == "cannot_join" && strings.Contains(other.quote, "cannot fetch cluster info") && p.near(other)
+	return p.ofPeers > 0 && other.typ.id == check.JoinPeersUnreachable && p.near(other)
 }
 
 // givesReasonFor reports whether p says why the certificates in other were rejected.
@@ -62,8 +57,7 @@ func (a *Analysis) explainedByCertificates(f Finding) bool {
 			from, to = earliest(from, p.from), latest(to, p.last.at)
 		}
 	}
-	return f.Kind == string(cause.Unknown) && !to.IsZero() && !strings.Contains(f.Text, " took up to ") &&
-		f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
+	return f.onlyWaiting && !to.IsZero() && f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
 }
 
 var (

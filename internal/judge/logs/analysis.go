@@ -1,4 +1,4 @@
-// Package explain says what the logs of etcd's members show: why the cluster was slow or a member
+// Package logs finds what the logs of etcd's members show: why the cluster was slow or a member
 // did not start, what happened when, and which requests were expensive.
 //
 // Most slow requests are victims: while the disk stalls, the read of a missing key can be the slowest
@@ -7,7 +7,10 @@
 // A log is read once, and everything that is kept of it has a limit. The lines go three ways: to the
 // problems that etcd names itself (problems.go), to the timeline (timeline.go), and to the signs of
 // slowness (signs.go), from which causes.go concludes.
-package explain
+//
+// This package has the phrases, and the words for what it has seen. What a finding means for the
+// cluster, and what to do about it, is in package check.
+package logs
 
 import (
 	"errors"
@@ -65,6 +68,10 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 	a.sequence++
 	if !e.Time.IsZero() {
 		a.from, a.to = earliest(a.from, e.Time), latest(a.to, e.Time)
+	}
+
+	if endsProcess(e) {
+		e.Level = etcdlog.Fatal
 	}
 
 	m := a.members.of(e)

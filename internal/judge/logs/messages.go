@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -8,9 +8,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 const (
@@ -20,10 +24,11 @@ const (
 
 // Warning is a warning or error of etcd that belongs to no finding.
 type Warning struct {
-	Text     string `json:"text"` // of the first such line
-	Count    int64  `json:"count"`
-	Meaning  string `json:"meaning,omitempty"` // empty if it is unknown
-	Harmless bool   `json:"harmless"`
+	ID       check.ID `json:"id,omitempty"` // empty if its meaning is unknown
+	Text     string   `json:"text"`         // of the first such line
+	Count    int64    `json:"count"`
+	Meaning  string   `json:"meaning,omitempty"` // empty if it is unknown
+	Harmless bool     `json:"harmless"`
 }
 
 // repeats counts the lines with one meaning.
@@ -31,6 +36,7 @@ type repeats struct {
 	meaning *meaning
 	quote   string
 	count   int64
+	last    time.Time // zero for the lines of other programs
 
 	variants map[string]*repeats // the different lines, if the meaning says little about them
 }
@@ -38,7 +44,7 @@ type repeats struct {
 // figures quotes the first line, or the most frequent variants.
 func (r *repeats) figures() (all []string) {
 	if len(r.variants) == 0 {
-		return []string{fmt.Sprintf("%s like: %s", count(r.count, "line"), printable(r.quote))}
+		return []string{fmt.Sprintf("%s like: %s", display.Count(r.count, "line"), printable(r.quote))}
 	}
 
 	rest, variants := r.count, mostFirst(r.variants)
@@ -46,7 +52,7 @@ func (r *repeats) figures() (all []string) {
 		all, rest = append(all, v.figures()...), rest-v.count
 	}
 	if rest > 0 {
-		all = append(all, count(rest, "other line"))
+		all = append(all, display.Count(rest, "other line"))
 	}
 	return all
 }
@@ -89,7 +95,6 @@ var tellingFields = []string{"version", "addr", "address", "addresses", "server-
 // quote returns the message and the error of a line, and the fields by which a reader can judge it.
 func quote(e *etcdlog.Entry, text []byte) string {
 	const maxQuoted = 6
-	masked := func(text []byte) string { return clip([]byte(logging.MaskedQuote(string(text)))) }
 
 	var fields []string
 	for name := range e.Names() {
@@ -104,6 +109,9 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	return masked(text) + " (" + strings.Join(fields, ", ") + ")"
 }
 
+// masked returns a text of a log without the secrets that can be recognised, and short enough to keep.
+func masked(text []byte) string { return clip([]byte(logging.MaskedQuote(string(text)))) }
+
 func hasPrefix(line []byte, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) })
 }
@@ -111,10 +119,10 @@ func hasPrefix(line []byte, prefixes ...string) bool {
 // pastedProblem recognises a message without time and level, if no other program has such words.
 func pastedProblem(line []byte) *meaning {
 	for i := range problemTypes {
-		switch t := &problemTypes[i]; t.kind {
-		case "already_bootstrapped", "cannot_join", "missing_snapshot":
+		switch t := &problemTypes[i]; t.id {
+		case check.AlreadyBootstrapped, check.JoinPeersUnreachable, check.JoinListDiffers, check.MissingSnapshot:
 			if t.matches(line) {
-				return &meaning{text: "The member " + t.text + ".", next: strings.TrimSpace(t.next + " " + t.command), runbook: t.runbook}
+				return &meaning{id: t.id, text: "The member " + t.verb.present + t.text + "."}
 			}
 		}
 	}
@@ -137,31 +145,30 @@ func mostFirst(all map[string]*repeats) []*repeats {
 }
 
 func (m *meaning) sentences() string {
+	text := cmp.Or(m.text, m.id.Check().Meaning)
 	if m.harmless {
-		return m.text + " This is harmless."
+		return text + " This is harmless."
 	}
-	return m.text
+	return text
+}
+
+// finding returns what lines with a meaning show.
+func (r *repeats) finding() Finding {
+	m := r.meaning
+	f := newFinding(m.id, "client_error", cluster.Warning, time.Time{}, r.last)
+	f.Text, f.Detail, f.Figures, f.harmless = m.sentences(), m.detail, r.figures(), m.harmless
+	if m.harmless {
+		f.Severity = cluster.Info
+	}
+	return f
 }
 
 func (a *Analysis) reportClientErrors() (all []Finding) {
 	hasLog := slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Lines.Etcd > 0 })
 	for _, r := range mostFirst(a.clientErrors) {
-		if hasLog && r.meaning.withoutLog {
-			continue
+		if !hasLog || !r.meaning.withoutLog {
+			all = append(all, r.finding())
 		}
-
-		f := Finding{Kind: "client_error", Text: r.meaning.sentences(), Next: Step{Text: r.meaning.next, Commands: []string{}}, Figures: r.figures()}
-		f.harmless = r.meaning.harmless
-		if f.Next.Text == "" {
-			f.Next = Step{Text: "Ask the members, from the client's host and with its certificates:", Commands: []string{diagnose}}
-			if !hasLog {
-				f.Next.Text = "Give explain the log of etcd itself, or ask the members, from the client's host and with its certificates:"
-			}
-		}
-		if r.meaning.runbook != "" {
-			f.Runbook = runbookURL(r.meaning.runbook)
-		}
-		all = append(all, f)
 	}
 	return all
 }
@@ -184,7 +191,7 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 
 	key := numbers.ReplaceAllString(clip(e.Message), "0")
 	if m != nil {
-		key = m.text
+		key = m.sentences()
 	} else if len(a.warnings) >= maxWarnings && a.warnings[key] == nil {
 		key = others
 	}
@@ -195,19 +202,30 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 		}
 	}
 	a.warnings[key].count++
+	a.warnings[key].last = latest(a.warnings[key].last, e.Time)
+}
+
+// knownWarnings returns the warnings that have an entry. They name no problem, so they are only remarks.
+func (a *Analysis) knownWarnings() (all []Finding) {
+	for _, r := range mostFirst(a.warnings) {
+		if r.meaning != nil {
+			f := r.finding()
+			f.Severity = cluster.Info
+			all = append(all, f)
+		}
+	}
+	return all
 }
 
 // reportWarnings returns the most frequent warnings, and how many lines are not known to be harmless.
-func (a *Analysis) reportWarnings() (shown []Warning, open int64) {
+func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 	shown = []Warning{}
 	rest := Warning{Text: others}
 	for i, r := range mostFirst(a.warnings) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
 		if m := r.meaning; m != nil {
-			w.Meaning, w.Harmless = m.sentences(), m.harmless
-			if m.next != "" {
-				w.Meaning += " Next: " + m.next
-			}
+			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l})[0]
+			w.ID, w.Meaning, w.Harmless = m.id, m.sentences()+" Next: "+advised.Steps[0].String(), m.harmless
 		}
 		if !w.Harmless {
 			open += w.Count

@@ -1,4 +1,4 @@
-package explain
+package logs
 
 import (
 	"bytes"
@@ -79,6 +79,11 @@ func (r *request) continuesWith(line *request) bool {
 }
 
 func (r *request) merge(line *request) {
+	// A trace has no size, and either of the other lines is enough.
+	if line.lines != traceLine {
+		r.sizeLost = line.sizeLost && (r.sizeLost || r.lines == traceLine)
+	}
+
 	r.lines |= line.lines
 	r.took, r.applying = max(r.took, line.took), max(r.applying, line.applying)
 	r.bytes, r.keys, r.revision = max(r.bytes, line.bytes), max(r.keys, line.keys), max(r.revision, line.revision)
@@ -88,7 +93,7 @@ func (r *request) merge(line *request) {
 	}
 	switch line.lines {
 	case traceLine:
-		r.steps, r.unlogged = line.steps, line.unlogged
+		r.steps, r.stepsLost, r.unlogged = line.steps, line.stepsLost, line.unlogged
 	case statsLine:
 		r.caller = append(r.caller[:0], line.caller...)
 	case applyLine:

@@ -1,0 +1,52 @@
+package check
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+func TestLogsBesideLiveEvidence(t *testing.T) {
+	now := time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
+	e := &Evidence{Now: now, Verdict: cluster.Verdict{
+		ClusterIDs: []cluster.ID{0xc1},
+		List:       []cluster.ListedMember{{ID: 0xa, Name: "up"}, {ID: 0xb, Name: "down"}},
+		Members: []cluster.Member{
+			{ID: 0xa, Label: "up", Up: cluster.Known(true), Alarms: map[string]bool{}},
+			{ID: 0xb, Label: "down", Up: cluster.Known(false)},
+		},
+	}}
+
+	for name, c := range map[string]struct {
+		id           ID
+		writer       LoggedMember
+		age          time.Duration
+		member, note string
+		over         bool
+	}{
+		"by ID":              {id: DiskFull, writer: LoggedMember{ID: "b", Name: "up"}, age: time.Hour, member: "down", note: "that of member down"},
+		"by name":            {id: DiskFull, writer: LoggedMember{Name: "down"}, member: "down"},
+		"it serves now":      {id: DiskFull, writer: LoggedMember{ID: "a"}, member: "up", over: true},
+		"not identified":     {id: DiskFull, note: "neither the ID nor the name"},
+		"not a member":       {id: MemberRemoved, writer: LoggedMember{ID: "f"}, note: "not in the member list"},
+		"another cluster":    {id: DiskFull, writer: LoggedMember{Name: "down", ClusterID: "c2"}, over: true, note: "another cluster"},
+		"the alarm is gone":  {id: AlarmActive, writer: LoggedMember{ID: "a"}, member: "up", over: true},
+		"recent slowness":    {id: SlowDisk, writer: LoggedMember{ID: "a"}, age: time.Minute, member: "up"},
+		"old slowness":       {id: SlowDisk, writer: LoggedMember{ID: "a"}, age: time.Hour, member: "up", over: true},
+		"data still differs": {id: DataInconsistent, writer: LoggedMember{ID: "a"}, age: time.Hour, member: "up"},
+	} {
+		f := Finding{ID: c.id, Severity: cluster.Critical, Source: Log, Member: "file"}
+		c.writer.Label = f.Member
+		l := Logs{Findings: []Finding{f}, LastSeen: []time.Time{now.Add(-c.age)}, Members: []LoggedMember{c.writer}}
+
+		found, notes := l.Beside(e)
+		if len(found) != 1 || found[0].Member != c.member || found[0].over() != c.over || !strings.Contains(strings.Join(notes, " "), c.note) {
+			t.Errorf("%s: got %+v, %q", name, found, notes)
+		}
+		if state := (Health{}).With(found...).State; state != cluster.Healthy {
+			t.Errorf("%s: the log makes the cluster %s", name, state)
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// LostData is about members that cannot run with the data that they have.
+const LostData Subject = "A member cannot use its data"
+
+// The entries on the data of a member.
+const (
+	MissingSnapshot     ID = "missing_snapshot"
+	CorruptWAL          ID = "corrupt_wal"
+	LostLog             ID = "lost_log"
+	CorruptDatabase     ID = "corrupt_database"
+	MembershipDamaged   ID = "membership_damaged"
+	AlreadyBootstrapped ID = "already_bootstrapped"
+	MemberRemoved       ID = "member_removed"
+)
+
+const replaceAMember = "EtcdMemberDown#replace-a-member"
+
+var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMember, []Check{
+	{
+		ID: MissingSnapshot, Meaning: "The database of a member is missing, or older than its last raft snapshot.",
+		Steps: func(s *Situation, f Finding) []display.Step {
+			return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup: move it away first."))
+		},
+	},
+	{ID: CorruptWAL, Meaning: "The write-ahead log or a snapshot file of a member is damaged or incomplete.", Steps: recoverData},
+	{ID: LostLog, Meaning: "A member lacks raft entries that it had confirmed.", Steps: recoverData},
+	{ID: CorruptDatabase, Meaning: "The database file of a member is damaged.", Steps: recoverData},
+	{ID: MembershipDamaged, Meaning: "The member list in the data of a member is damaged, or contradicts itself.", Steps: recoverData},
+	{
+		ID: AlreadyBootstrapped, Meaning: "A member that has run before is started with an empty data directory.",
+		Steps: func(s *Situation, f Finding) []display.Step {
+			look := display.Do("Check --data-dir and its volume. If the member has just been added, set --initial-cluster-state=existing. " +
+				"Go on only if its data is lost.")
+			return append([]display.Step{look}, recoverData(s, f)...)
+		},
+	},
+	{
+		ID: MemberRemoved, Meaning: "A member was removed from the cluster.", Runbook: "EtcdMemberDown#add-a-removed-member-again",
+		Steps: func(s *Situation, f Finding) []display.Step {
+			return do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
+				s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls=URL --promote"))
+		},
+	},
+})}
+
+// recoverData chooses between replacing a member and recovering the cluster. The step for the cluster
+// names no member, so a plan has it only once.
+func recoverData(s *Situation, f Finding) []display.Step {
+	lost := s.withoutData()
+	voters, known := cmp.Or(s.Verdict.Voters, s.Logs.Voters).Get()
+	name := s.nameOf(f.Member)
+	replace := s.ctl("member replace " + name + " " + name + " --peer-urls=URL")
+
+	switch {
+	case cluster.IsTrue(s.Verdict.HasQuorum):
+		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", replace)
+	case known && 2*lost >= voters:
+		return s.recoverCluster(fmt.Sprintf("No quorum is left: the data of %d of %s cannot be used, so replacing members does not work.",
+			lost, display.Count(voters, "voting member")))
+	case !known && lost > 1:
+		return s.recoverCluster(fmt.Sprintf("The data of %d members cannot be used. Unless the cluster has more than %d, no quorum is left.", lost, 2*lost))
+	}
+
+	text, repair := s.repairQuorum()
+	return do("Keep a copy of its data directory. If the other members have a quorum, replace this one with the first command. "+
+		"If there are no others, or they cannot be started, use the second. "+text, replace, repair)
+}
+
+func (s *Situation) recoverCluster(why string) []display.Step {
+	text, repair := s.repairQuorum()
+	return do(why+" Copy the data directory of each member, and name each copy in this command. "+text, repair)
+}
+
+// repairQuorum returns the command that finds the latest data, and what it does. A directory from which
+// etcd does not start often has more than the last backup.
+func (s *Situation) repairQuorum() (text, command string) {
+	const does = "It changes nothing, and prints how to create the cluster again from the latest data"
+	command = s.ctl("repair quorum --data-dir=COPY")
+
+	switch b, known := s.Backups.Get(); {
+	case !known || b.Failure != "":
+		return does + ". If you have a backup, add --snapshot=FILE:", command
+	case b.Newest.IsZero():
+		return does + ". There is no backup, so these directories are all that is left:", command
+	default:
+		return does + ", which may be the backup of " + display.Duration(s.Now.Sub(b.Newest)) + " ago:", command + " --snapshot=FILE"
+	}
+}
+
+// withoutData counts the members whose logs show that their data is unusable. It takes the labels of
+// the logs, which tell members apart even if none of them answers.
+func (s *Situation) withoutData() int {
+	var labels []string
+	for _, f := range s.Logs.Findings {
+		lost := f.ID.Has(LosesData) && f.ID != MemberRemoved && f.Severity == cluster.Critical
+		if lost && !runs(s.Logs.live(&s.Verdict, f.Member)) && !slices.Contains(labels, f.Member) {
+			labels = append(labels, f.Member)
+		}
+	}
+	return len(labels)
+}
+
+// nameOf returns a member for a command. The label of a log may be a host or a file, which etcd does not know.
+func (s *Situation) nameOf(label string) string {
+	name := s.Logs.writer(label).Name
+	if m := s.member(label); m != nil {
+		name = cluster.Listed(s.Verdict.List, m.ID).Name
+	}
+	return config.ShellQuote(cmp.Or(name, "NAME"))
+}

@@ -1,0 +1,163 @@
+package logs
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+func ids(r Report) string {
+	var all []string
+	for _, f := range r.Findings {
+		all = append(all, string(f.ID))
+	}
+	return strings.Join(all, " ")
+}
+
+func begins(name, version string) string {
+	return line(0, "info", "starting an etcd server", fmt.Sprintf(`,"name":%q,"etcd-version":%q`, name, version))
+}
+
+var damaged = line(1, "panic", "failed to open database", `,"error":"invalid database"`)
+
+func TestStepsAreForAllMembers(t *testing.T) {
+	voters := func(list string) string { return line(0, "info", "aa switched to configuration voters=("+list+")", "") }
+	for name, c := range map[string]struct {
+		dead             int
+		voters           string
+		replace, recover int
+	}{
+		"one of three":         {dead: 1, voters: voters("1 2 3"), replace: 1, recover: 1},
+		"one of unknown many":  {dead: 1, replace: 1, recover: 1},
+		"the only one":         {dead: 1, voters: voters("1"), recover: 1},
+		"two of three":         {dead: 2, voters: voters("1 2 3"), recover: 1},
+		"three, however many":  {dead: 3, recover: 1},
+		"a list that is short": {dead: 1, voters: line(0, "info", "aa switched to configuration voters=(1", ""), replace: 1, recover: 1},
+	} {
+		var logs []string
+		for i := range c.dead {
+			logs = append(logs, begins("m"+strconv.Itoa(i), "3.7.3")+c.voters+damaged)
+		}
+
+		plan := fmt.Sprint(explain(t, logs...).Steps)
+		if strings.Count(plan, "member replace") != c.replace || strings.Count(plan, "repair quorum --data-dir") != c.recover {
+			t.Errorf("%s: %s", name, plan)
+		}
+	}
+}
+
+func TestStepsKnowTheBackups(t *testing.T) {
+	l := explain(t, damaged).Evidence
+	for want, newest := range map[string]time.Time{"There is no backup": {}, "backup of 3 hours ago": start.Add(-3 * time.Hour)} {
+		s := check.Situation{Logs: l, Evidence: check.Evidence{Now: start, Backups: cluster.Known(check.Backups{Newest: newest})}}
+		if step := check.Advise(l.Findings, s)[0].Steps[0]; !strings.Contains(step.Text, want) {
+			t.Errorf("got %s, want %q", step, want)
+		}
+	}
+}
+
+func TestACrashHasItsEvidence(t *testing.T) {
+	crash := line(9, "panic", "surprise", "")
+	for _, c := range []struct{ log, ids, text string }{
+		{log: line(8, "error", "odd state", "") + crash, ids: "crashed", text: "Just before, it logged: odd state"},
+		{log: line(8, "error", "failed to commit tx", "") + crash, ids: "write_failed"},
+		{log: line(8, "warn", "odd state", "") + begins("a", "3.7.3") + crash, ids: "crashed", text: "error: surprise. ["},
+		{log: line(8, "warn", "alarm raised", `,"alarm":"NOSPACE"`) + crash, ids: "crashed alarm_active"},
+		{log: line(8, "panic", "failed to open database", `,"error":"permission denied"`) + "panic: failed to open database", ids: "file_access_denied"},
+		{log: begins("a", "3.6.4") + line(9, "panic", "Page expected to be: 5", ""), ids: "corrupt_database", text: "pull/20653"},
+		{log: strings.TrimSuffix(line(8, "fatal", "failed to open WAL", `,"error":"open 0.wal: permission denied"`), "ion denied\"}\n"), ids: "crashed", text: "cut off"},
+	} {
+		r := explain(t, c.log)
+		if ids(r) != c.ids || !strings.Contains(r.Summary+" "+fmt.Sprint(r.Findings[0].Figures), c.text) {
+			t.Errorf("%s: got %+v", c.log, r.Findings)
+		}
+	}
+}
+
+func TestVersionsAreNoFindings(t *testing.T) {
+	r := explain(t, begins("a", "3.5.1"))
+	if len(r.Findings) > 0 || len(r.Steps) > 0 || len(r.Versions) == 0 || !strings.HasPrefix(r.Summary, "No slow request") {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestAnUnknownCauseIsNoSymptomOfAnotherEpisode(t *testing.T) {
+	r := explain(t, line(0, "warn", "slow fdatasync", `,"took":"1.1s"`)+slowRead(900, "/a", time.Minute, 9))
+	if ids(r) != "cause_unknown slow_disk" || r.Findings[0].ExplainedBy != "" {
+		t.Errorf("got %+v", r.Findings)
+	}
+}
+
+// At whatever width a terminal cuts or wraps the lines, the cause is the true one or none.
+func TestCutLinesBlameNothingElse(t *testing.T) {
+	var zap, text string
+	for i := range 6 {
+		at := float64(i)
+		zap += slowRead(at, "/registry/configmaps/with/a/long/name/"+strings.Repeat("x", 90), 900*time.Millisecond, 30<<20) +
+			line(at, "warn", "apply request took too long", `,"took":"800ms","request":"header:<> put:<key:\"/a\" >","response":"size:4"`)
+		stamp := fmt.Sprintf("2026-03-04 11:12:0%d.000000 W | etcdserver: ", i)
+		text += stamp + `read-only range request "key:\"/` + strings.Repeat("x", 90) + `\" " with result "size:31457280" took too long (900ms) to execute` + "\n" +
+			stamp + `request "header:<> put:<key:\"/a\" >" with result "size:4" took too long (800ms) to execute` + "\n"
+	}
+
+	for _, log := range []string{zap, text} {
+		if got := ids(explain(t, log)); got != "large_reads" {
+			t.Fatalf("the whole log shows %q", got)
+		}
+		for width := 80; width < 360; width++ {
+			var cut, wrapped strings.Builder
+			for whole := range strings.Lines("raft2026/03/04 11:12:00 INFO: x\n" + log) {
+				pieces := slices.Collect(slices.Chunk([]byte(strings.TrimSpace(whole)), width))
+				fmt.Fprintf(&cut, "%s\n", pieces[0])
+				for _, piece := range pieces {
+					fmt.Fprintf(&wrapped, "%s\n", piece)
+				}
+			}
+
+			for _, r := range []Report{explain(t, cut.String()), explain(t, wrapped.String())} {
+				if got := ids(r); got != "large_reads" && got != "cause_unknown" && got != "" {
+					t.Errorf("at %d columns: %s: %s", width, got, r.Summary)
+				}
+			}
+		}
+	}
+}
+
+func TestShippedLinesKeepTheirMember(t *testing.T) {
+	lines := [][2]string{
+		{"h1", line(0, "info", "x", `,"local-member-id":"aa"`)},
+		{"h2", line(1, "info", "x", `,"local-member-id":"bb"`)},
+		{"h1", line(2, "warn", "slow fdatasync", `,"took":"2s"`)},
+	}
+	for layout, want := range map[string]string{
+		`{"message":LINE,"host":{"name":"HOST"}}`:                                             "h1",
+		`{"host":"HOST","message":LINE,"file":"/var/log/etcd.log"}`:                           "h1",
+		`{"_source":{"agent":{"hostname":"HOST"},"message":LINE}}`:                            "h1",
+		`{"log":LINE,"kubernetes":{"host":"node","container_name":"etcd","pod_name":"HOST"}}`: "h1",
+		`{"Body":LINE,"Resource":{"k8s.pod.name":"HOST"}}`:                                    "h1",
+		`{"log":{"file":{"path":"HOST"}},"message":LINE}`:                                     "h1",
+		`{"container_name":"HOST","log":LINE}`:                                                "h1",
+		`{FIELDS,"host":{"name":"HOST"}}`:                                                     "h1",
+		`{"hostname":"HOST",FIELDS}`:                                                          "h1",
+		`{"message":LINE,"where":"HOST"}`:                                                     "",
+		`{FIELDS}`:                                                                            "",
+	} {
+		var log strings.Builder
+		for _, l := range lines {
+			entry := strings.TrimSpace(l[1])
+			fmt.Fprintln(&log, strings.NewReplacer("HOST", l[0], "LINE", strconv.Quote(entry), "FIELDS", entry[1:len(entry)-1]).Replace(layout))
+		}
+
+		r := explain(t, log.String())
+		caveat := strings.Contains(r.Summary, someMember) && strings.Contains(fmt.Sprint(r.Notes), "mixed")
+		if ids(r) != "slow_disk" || r.Findings[0].Member != want || caveat != (want == "") {
+			t.Errorf("%s: %s %q", layout, r.Summary, r.Notes)
+		}
+	}
+}

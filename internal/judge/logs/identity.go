@@ -1,0 +1,83 @@
+package logs
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+)
+
+// learn takes what a member logs about itself and its cluster.
+func (m *member) learn(e *etcdlog.Entry) {
+	switch string(e.Message) {
+	case "Running: ":
+		m.name = cmp.Or(nameAtStart(e), m.name)
+
+	case "starting an etcd server":
+		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(clip(e.Text("etcd-version")), m.version)
+		m.voters = cmp.Or(m.voters, membersIn(e.Text("initial-cluster")))
+
+	case "published local member to cluster through raft":
+		_, published, _ := bytes.Cut(e.Text("local-member-attributes"), []byte("Name:"))
+		published, _, _ = bytes.Cut(published, []byte(" ClientURLs"))
+		m.name = cmp.Or(clip(e.Text("name")), clip(published), m.name)
+	}
+
+	if id := e.Text("cluster-id"); len(id) > 1 && len(id) <= maxID && string(id) != m.clusterID {
+		m.clusterID = string(id)
+	}
+}
+
+var nameFlag = regexp.MustCompile(`"--?name(?:=|", ?")([^"]+)"`)
+
+// nameAtStart returns the name with which a process begins. Its arguments come first, and are all
+// that a member logs if it rejects its settings.
+func nameAtStart(e *etcdlog.Entry) string {
+	if !beginsProcess(e) {
+		return ""
+	}
+	if match := nameFlag.FindSubmatch(e.Raw("args")); match != nil {
+		return clip(match[1])
+	}
+	return clip(e.Text("name"))
+}
+
+// membersIn counts the names in a value of --initial-cluster.
+func membersIn(initial []byte) int {
+	names := map[string]bool{}
+	for entry := range strings.SplitSeq(string(initial), ",") {
+		if name, _, ok := strings.Cut(entry, "="); ok {
+			names[name] = true
+		}
+	}
+	return len(names)
+}
+
+// learnFromRaft takes the voters from a message of raft, and the ID of a member if no other line has
+// had it. Each value must have its end, because the message may be cut off.
+func (ms *members) learnFromRaft(m *member, message []byte) {
+	if _, rest, ok := bytes.Cut(message, []byte(" switched to configuration voters=(")); ok {
+		if voters, _, whole := bytes.Cut(rest, []byte(")")); whole {
+			m.voters = cmp.Or(len(bytes.Fields(voters)), m.voters)
+		}
+	}
+
+	rest, ok := bytes.CutPrefix(message, []byte("raft.node: "))
+	id, _, whole := bytes.Cut(rest, []byte(" "))
+	if ok && whole && m.id == "" && len(id) <= maxID && ms.withID(string(id)) == nil {
+		m.id = string(id)
+	}
+}
+
+// voters returns the size of the cluster. A member that stops while it replays its log has seen only
+// the first members, so the largest number counts.
+func (ms *members) voters() cluster.Opt[int] {
+	most := 0
+	for _, m := range ms.distinct() {
+		most = max(most, m.voters)
+	}
+	return cluster.Opt[int]{V: most, OK: most > 0}
+}

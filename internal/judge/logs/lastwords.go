@@ -1,0 +1,67 @@
+package logs
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+)
+
+const (
+	maxLastWords = 3
+	// lastWordsWithin is how long before the end of a process an error can bear on it.
+	lastWordsWithin = 30 * time.Second
+)
+
+// lastWords has the latest warnings and errors of a process, the oldest first. They are the evidence
+// if it ends with a line that gives no reason.
+type lastWords []lastWord
+
+type lastWord struct {
+	at          time.Time
+	level       etcdlog.Level
+	bare, whole bool
+	text        []byte // not yet masked, which takes too long for every line
+	message     int    // the length of the message, with which the text begins
+}
+
+func (w *lastWords) add(e *etcdlog.Entry, text []byte) {
+	// Lines without a level are mostly routine, so only the last one is kept.
+	*w = slices.DeleteFunc(*w, func(old lastWord) bool { return old.bare && old.level != etcdlog.Fatal })
+	if len(*w) == maxLastWords {
+		*w = slices.Delete(*w, 0, 1)
+	}
+
+	text = bytes.Clone(text[:min(len(text), 4*maxText)])
+	*w = append(*w, lastWord{at: e.Time, level: e.Level, bare: e.Bare, whole: !e.Lacks("error"), text: text, message: min(len(e.Message), len(text))})
+}
+
+// repeatedBy reports whether a line is Go's copy of a panic that etcd has just logged. The copy lacks
+// the error, and so would lead to another cause.
+func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
+	message, isPanic := bytes.CutPrefix(e.Message, []byte("panic: "))
+	return isPanic && slices.ContainsFunc(w, func(old lastWord) bool {
+		return old.level == etcdlog.Fatal && !old.bare && old.message > 0 && bytes.HasPrefix(message, old.text[:old.message])
+	})
+}
+
+// addCrash takes a fatal line that gives no known reason, and looks for one in the lines before it.
+func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, text []byte) {
+	recent := slices.DeleteFunc(slices.Clone(m.lastWords), func(w lastWord) bool { return e.Time.Sub(w.at).Abs() > lastWordsWithin })
+
+	// In the journal, the fatal line of etcd 3.4 has no level, and only systemd shows that it was the last.
+	if n := len(recent); n > 0 && recent[n-1].level != etcdlog.Fatal && (recent[n-1].bare || recent[n-1].level == etcdlog.Error) {
+		last := recent[n-1]
+		if t := typeOf(last.text, etcdlog.Fatal, !last.whole); t.effect != disturbs && !t.broad {
+			a.record(t, m, e, last.text)
+			return
+		}
+	}
+
+	if p := a.record(crashed, m, e, text); p.count == 1 {
+		for _, w := range recent {
+			p.before = append(p.before, masked(w.text))
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package logs
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// meaning leads from an error of a client or a warning of the server to its entry.
+type meaning struct {
+	id     check.ID
+	detail string
+	text   string // empty if the Meaning of the entry says it
+
+	phrases  []string
+	general  bool // other services cause it too, so the line must mention etcd
+	alone    bool // counts only as a message that is pasted by itself, not as a piece of a wrapped line
+	harmless bool
+
+	// withoutLog means that beside a log of etcd, the line is about another program or another time.
+	withoutLog bool
+}
+
+// meanings are tried in this order, without regard to case, because clients reword etcd's errors. So
+// the reason of an error comes before the timeout that it causes.
+var meanings = []meaning{
+	{id: check.RevisionCompacted, harmless: true, phrases: []string{"required revision has been compacted"}},
+	{id: check.RevisionInFuture, phrases: []string{"required revision is a future revision"}},
+	{
+		id: check.AlarmActive, detail: cluster.NoSpace, text: "The database has reached its quota, and etcd rejects writes.",
+		phrases: []string{"database space exceeded"},
+	},
+	{id: check.AlarmActive, detail: cluster.Corrupt, text: "The members have different data.", phrases: []string{"etcdserver: corrupt cluster"}},
+	{id: check.NoLeader, phrases: []string{"etcdserver: no leader"}},
+	{id: check.LeaderChanged, phrases: []string{"etcdserver: leader changed", "etcdserver: not leader", "due to previous leader failure"}},
+	{id: check.RequestTimedOut, phrases: []string{"etcdserver: request timed out"}},
+	{id: check.TooManyRequests, phrases: []string{"etcdserver: too many requests"}},
+	{id: check.RequestTooLarge, phrases: []string{"etcdserver: request is too large"}},
+	{id: check.MessageTooLarge, general: true, phrases: []string{"message larger than max"}},
+	{id: check.TooManyOperations, phrases: []string{"too many operations in txn request"}},
+	{id: check.LeaseNotFound, phrases: []string{"requested lease not found"}},
+	{
+		id:      check.TokenExpired,
+		phrases: []string{"invalid auth token", "revision of auth store is old", "failed to parse a JWT token", "deleted a simple token"},
+	},
+	{id: check.GatewayRejectsCommonName, phrases: []string{"CommonName of client sending a request against gateway"}},
+	{
+		id:      check.ClientLoginFailed,
+		phrases: []string{"user name is empty", "authentication failed, invalid user ID or password", "etcdserver: authentication failed"},
+	},
+	{id: check.ClientPermissionDenied, phrases: []string{"etcdserver: permission denied", "auth: permission denied"}},
+	{id: check.AuthNotEnabled, harmless: true, phrases: []string{"authentication is not enabled"}},
+	{id: check.ClientUsesLearner, phrases: []string{"rpc not supported for learner"}},
+	{id: check.LearnerNotPromoted, phrases: []string{"too many learner members", "can only promote a learner member"}},
+	{id: check.MemberChangeRejected, phrases: []string{"etcdserver: unhealthy cluster", "not enough started members"}},
+	{id: check.MemberExists, phrases: []string{"Peer URLs already exists", "member ID already exist"}},
+	{id: check.MemberNotFound, phrases: []string{"etcdserver: member not found"}},
+	{id: check.MemberURLInvalid, phrases: []string{"member URLs are invalid"}},
+	{
+		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, as after a restore or a new start of only some members.",
+		phrases: []string{"cluster ID mismatch"},
+	},
+	{id: check.BadLeaderTransferee, phrases: []string{"bad leader transferee"}},
+	{id: check.VersionNotAgreed, phrases: []string{"etcdserver: not capable"}},
+	{id: check.DowngradeRejected, phrases: []string{"downgrade target version", "not found during downgrade", "downgrade job"}},
+	{id: check.RootUserMissing, phrases: []string{"root user does not"}},
+	{id: check.RootUserNeeded, phrases: []string{"invalid auth management"}},
+	{id: check.RequestCanceled, harmless: true, phrases: []string{"etcdserver: watch canceled", "etcdserver: request canceled"}},
+	{id: check.ServiceUnknown, phrases: []string{"unknown service etcdserverpb"}},
+	{id: check.PathNotFound, general: true, phrases: []string{"404 page not found", "404 Not Found"}},
+	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},
+
+	{id: check.ClosedBeforeRequest, harmless: true, phrases: []string{"Server.Serve failed to create ServerTransport"}},
+	{id: check.ServerNotInList, phrases: []string{"not a member of the etcd cluster"}},
+	{id: check.EndpointUnhealthy, phrases: []string{"Error: unhealthy cluster"}},
+	{id: check.StreamEnded, harmless: true, phrases: []string{"failed to receive watch request", "failed to receive lease keepalive request"}},
+	{id: check.HealthCheckNeedsCurl, phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}},
+	{id: check.CurlMissing, withoutLog: true, phrases: []string{"curl: not found"}},
+	{id: check.ClientRequestSlow, phrases: []string{"Slow etcd operation"}},
+	{id: check.ControllerLostLease, phrases: []string{"leaderelection lost", "leader election lost", "failed to renew lease"}},
+	{
+		id: check.CertificateExpired, general: true, text: "A certificate has expired, or a clock is wrong.",
+		phrases: []string{"certificate has expired", "expired certificate"},
+	},
+	{id: check.NoClientCertificate, phrases: []string{"didn't provide a certificate"}},
+	{
+		id: check.ClientTLSRejected, general: true,
+		phrases: []string{"x509: ", "tls: bad certificate", "tls: certificate required", "tls: unknown certificate"},
+	},
+	{
+		id: check.TLSOnOneSide, general: true,
+		phrases: []string{"does not look like a TLS handshake", "error reading server preface", "HTTP response to HTTPS client"},
+	},
+	{id: check.ConnectionRefused, general: true, phrases: []string{"connection refused", "Connection refused"}},
+	{id: check.AddressUnreachable, general: true, phrases: []string{"no such host", "no route to host", "i/o timeout"}},
+	{
+		id: check.ClientGaveUp, general: true,
+		phrases: []string{
+			"no healthy etcd endpoint", "No more machines in the cluster", "Etcd is not responding properly",
+			"all endpoints failed", "failed to get list of machines",
+		},
+	},
+	{id: check.CiliumCheckFailed, phrases: []string{"quorum check failed", "since last heartbeat update"}},
+	{id: check.TooManyPings, general: true, phrases: []string{"too_many_pings"}},
+	{id: check.ClientDeadline, general: true, phrases: []string{"context deadline exceeded", "DeadlineExceeded"}},
+	{id: check.ClientCanceled, general: true, harmless: true, phrases: []string{"context canceled", "client connection is closing"}},
+	{id: check.ConnectionClosed, general: true, phrases: []string{"transport is closing", "connection reset by peer", "error reading from server"}},
+
+	{id: check.WALStillNeeded, harmless: true, phrases: []string{"failed to lock file"}},
+	{id: check.StorageVersionPending, harmless: true, phrases: []string{"failed to update storage version"}},
+	{id: check.SimpleTokens, harmless: true, phrases: []string{"simple token is not cryptographically signed"}},
+	{id: check.SharedPort, harmless: true, phrases: []string{"Running http and grpc server on single port"}},
+	{id: check.DefaultDataDir, harmless: true, phrases: []string{"no data-dir provided", "'data-dir' was empty"}},
+	{id: check.ConfigFileOverrides, harmless: true, phrases: []string{"environment variables will be ignored"}},
+	{id: check.KineInUse, withoutLog: true, phrases: []string{"Kine available", "Configuring sqlite3"}},
+	{id: check.CertificatePathMissing, general: true, phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}},
+	{id: check.DefaultName, harmless: true, phrases: []string{"use default name"}},
+	{id: check.DataDirOpen, harmless: true, phrases: []string{"recommended permission is"}},
+	{id: check.SlowLine, alone: true, phrases: []string{"apply request took too long", "slow fdatasync"}},
+	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "Error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},
+}
+
+// These take more than a phrase to recognise.
+var (
+	// plainScrape is a request without TLS to a port that requires it.
+	plainScrape = meaning{id: check.ScrapeWithoutTLS}
+	// portCheck is a connection that ends before its handshake.
+	portCheck = meaning{id: check.PortChecked, harmless: true}
+	// endedHandshake is like portCheck, but the line has a server name, which only a client of TLS sends.
+	endedHandshake = meaning{id: check.HandshakeEnded}
+)

@@ -1,0 +1,115 @@
+package logs
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// reportProblems returns the problems that come before the causes of slowness, and those after them.
+func (a *Analysis) reportProblems() (urgent, minor []Finding) {
+	all := slices.SortedFunc(maps.Values(a.problems), func(p, q *problem) int {
+		return cmp.Or(cmp.Compare(p.rank(), q.rank()), q.last.at.Compare(p.last.at), cmp.Compare(p.last.sequence, q.last.sequence))
+	})
+
+	seen := map[problemKey]bool{}
+	for _, p := range all {
+		key := problemKey{p.typ, p.member.resolved()}
+		if seen[key] || slices.ContainsFunc(all, p.followsFrom) {
+			continue
+		}
+		seen[key] = true
+
+		if f := p.finding(all); f.Severity == cluster.Critical {
+			urgent = append(urgent, f)
+		} else {
+			minor = append(minor, f)
+		}
+	}
+	return urgent, minor
+}
+
+func (p *problem) finding(all []*problem) Finding {
+	m, t := p.member.resolved(), p.typ
+	f := newFinding(t.id, t.kindOrID(), cluster.Critical, p.from, p.last.at)
+	f.Member, f.Detail = m.identity(), t.detail
+	f.Text = m.sentence(t.verb.present + p.text() + "." + p.certificateDetails(all))
+
+	f.Figures = []string{fmt.Sprintf("%s: %s like: %s", m.shown(), display.Count(p.count, "line"), printable(p.quote))}
+	for _, line := range slices.Backward(p.before) {
+		f.Figures = append(f.Figures, "Before that: "+printable(line))
+	}
+
+	switch {
+	case t.effect == stops && p.ranOn():
+		f.ID, f.Severity = check.ErrorSurvived, cluster.Warning
+		f.Text = m.sentence("ran on after an error that can stop etcd: " + printable(p.quote) + ".")
+	case t.effect == stops && p.startedSince():
+		f.Severity, f.Ended = cluster.Info, p.last.at
+		f.Text = m.sentence(t.verb.past + p.text() + ". It has started since.")
+	case t.effect == disturbs && !p.separates() && !slices.ContainsFunc(all, p.keepsFromJoining):
+		f.Severity = cluster.Warning
+	}
+	return f
+}
+
+// text returns what follows the member and the verb. Without a known reason, that is what the log has.
+func (p *problem) text() string {
+	if p.typ.id != check.Crashed {
+		return p.typ.text
+	}
+
+	text := "stopped with this error: " + strings.TrimSuffix(printable(p.quote), ".")
+	if p.cutOff {
+		text += ". The rest of that line is cut off"
+	}
+	if n := len(p.before); n > 0 {
+		text += ". Just before, it logged: " + strings.TrimSuffix(printable(p.before[n-1]), ".")
+	}
+	return text
+}
+
+// rank orders problems by their effect, and then puts the vague ones last.
+func (p *problem) rank() int {
+	if p.typ.vague {
+		return 2*int(p.typ.effect) + 1
+	}
+	return 2 * int(p.typ.effect)
+}
+
+func (p *problem) startedSince() bool {
+	return p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
+}
+
+// ranOn reports whether the same process served clients in spite of the problem, or was still
+// logging well after it began.
+func (p *problem) ranOn() bool {
+	m := p.member.resolved()
+	if p.fatal || m.fatalAt.after(p.last) && m.fatalAt.at.Sub(p.last.at) < time.Minute {
+		return false
+	}
+
+	since := p.last.at
+	if m.startedAt.sequence == 0 && !p.typ.exits {
+		since = p.from
+	}
+	return p.survived || !since.IsZero() && m.lastAt.Sub(since) > 30*time.Second && !m.startedAt.after(p.last) && !m.readyAt.after(p.last)
+}
+
+// followsFrom reports whether p is only a consequence of a known problem, such as the crash that ends it.
+func (p *problem) followsFrom(other *problem) bool {
+	if other.keepsFromJoining(p) || other.givesReasonFor(p) {
+		return true
+	}
+
+	// A full database or an expired certificate does not end the process, unless its line is fatal.
+	ends := other.typ.effect == stops || other.fatal
+	return p.typ.effect == stops && p.typ.vague && !other.typ.vague && ends && p.near(other)
+}

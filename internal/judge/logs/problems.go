@@ -1,0 +1,205 @@
+package logs
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// effect says how a problem ranks among the findings.
+type effect int
+
+const (
+	stops    effect = iota // the member cannot run
+	disables               // it runs, but does not do its work
+	disturbs               // it comes after the causes of slowness
+)
+
+// verb stands between a member and the text of a problem. It is zero if the text has its own.
+type verb struct{ present, past string }
+
+var (
+	doesNotStart = verb{present: "does not start: ", past: "did not start: "}
+	cannotRun    = verb{present: "cannot run: ", past: "could not run: "}
+	hasStopped   = verb{present: "has stopped: ", past: "had stopped: "}
+)
+
+// problemType leads from a problem that etcd names itself to its entry.
+type problemType struct {
+	id     check.ID
+	detail string
+	kind   string // appears in JSON; empty if it is the ID
+	effect effect
+	verb   verb
+	text   string // follows the name of the member and the verb
+
+	level   etcdlog.Level  // the lowest at which a phrase counts
+	phrases []string       // one of them is in the message or its error
+	pattern *regexp.Regexp // for what no phrase can match; may be nil
+
+	vague     bool // it gives no reason, so it follows the problems that do
+	broad     bool // its phrases are also in harmless lines
+	byDefault bool // it holds only if the error has no other reason, so all of the error must be there
+	exits     bool // the process ends although the line is not fatal
+	handshake bool // it is about connections with TLS
+}
+
+func (t *problemType) matches(text []byte) bool {
+	return containsAny(text, t.phrases...) || t.pattern != nil && t.pattern.Match(text)
+}
+
+func (t *problemType) kindOrID() string { return cmp.Or(t.kind, string(t.id)) }
+
+// typeOf returns the first type that a text of that level shows, or nil.
+func typeOf(text []byte, level etcdlog.Level, cutOff bool) *problemType {
+	for i := range problemTypes {
+		if t := &problemTypes[i]; level >= t.level && (!cutOff || !t.byDefault) && t.matches(text) {
+			return t
+		}
+	}
+	return nil
+}
+
+// moment is a place in the logs. Lines without a time are ordered as they were read.
+type moment struct {
+	at       time.Time
+	sequence int64
+}
+
+func (m moment) after(other moment) bool {
+	return cmp.Or(m.at.Compare(other.at), cmp.Compare(m.sequence, other.sequence)) > 0
+}
+
+type problemKey struct {
+	typ    *problemType
+	member *member
+}
+
+type problem struct {
+	problemKey
+
+	count    int64
+	ofPeers  int64 // the lines about certificates between members
+	fatal    bool
+	survived bool // the process served clients when it logged the last line, or later
+	from     time.Time
+	last     moment
+	quote    string   // the first line
+	cutOff   bool     // the error of that line is incomplete
+	before   []string // the errors that preceded it, if it gives no reason itself
+}
+
+type problems map[problemKey]*problem
+
+// endsProcess reports whether etcd exits after a line, although it does not log it as fatal.
+func endsProcess(e *etcdlog.Entry) bool {
+	if e.Level == etcdlog.Info && !e.Bare && !hasPrefix(e.Message, "error verifying flags") {
+		return false
+	}
+	return string(e.Message) == "failed to start" || hasPrefix(e.Message,
+		"failed to verify flags", "error verifying flags", "conflicting environment variable", "failed to bootstrap; discovery token",
+		"member has been registered with discovery", "Refusing to run etcd", "etcd on unsupported platform",
+	) || e.Level == etcdlog.Error && hasPrefix(e.Message, "running etcd on unsupported architecture")
+}
+
+// addProblem takes a line that may name a problem.
+func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
+	// A line without a level may be of any; etcd 3.4 sends them to the journal like that.
+	level := e.Level
+	if e.Bare {
+		level = max(level, etcdlog.Error)
+	}
+	if level == etcdlog.Info && hasPrefix(e.Message, "db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration") {
+		level = etcdlog.Warn
+	}
+	if level == etcdlog.Info || m.lastWords.repeatedBy(e) {
+		return
+	}
+
+	text := slices.Concat(e.Message, []byte(": "), e.Text("error"), e.Text("alarm"), e.Text("clock-drift"))
+	text = bytes.TrimSuffix(text, []byte(": "))
+	if e.Level != etcdlog.Fatal && (containsAny(text, "auth: permission denied", "etcdserver: permission denied") ||
+		hasPrefix(text, "failed to lock file", "failed to update storage version")) {
+		a.addWarning(e, text) // These only sound like problems with files or versions.
+		return
+	}
+
+	switch t := typeOf(text, level, e.Lacks("error")); {
+	case t == nil:
+		a.addWarning(e, text)
+	case t.id == check.Crashed:
+		a.addCrash(t, m, e, text)
+	default:
+		a.record(t, m, e, text)
+	}
+	m.lastWords.add(e, text)
+}
+
+// followProcess notes whether a member serves clients, and which problems its process has outlived.
+func (a *Analysis) followProcess(m *member, e *etcdlog.Entry) {
+	switch {
+	case e.Level == etcdlog.Fatal:
+		m.serving, m.fatalAt = false, moment{e.Time, a.sequence}
+	case beginsProcess(e), hasPrefix(e.Message, "received signal"):
+		m.serving, m.lastWords = false, lastWords{}
+	case !m.serving && hasPrefix(e.Message, "ready to serve client requests", "request stats", "finished scheduled compaction"):
+		m.serving = true
+		for key, p := range a.problems {
+			switch {
+			case p.member.resolved() != m || p.fatal || p.typ.effect != stops || m.startedAt.after(p.last):
+			case p.typ.id == check.DataDirLocked: // The database was only slow to open.
+				delete(a.problems, key)
+			default:
+				p.survived = true
+			}
+		}
+	}
+}
+
+func beginsProcess(e *etcdlog.Entry) bool {
+	return hasPrefix(e.Message, "Running: ", "starting an etcd server")
+}
+
+// addErrorOfRequest finds the alarms, which a log may show only as the errors of requests.
+func (a *Analysis) addErrorOfRequest(m *member, e *etcdlog.Entry) {
+	text := e.Text("error")
+	if response := e.Text("response"); bytes.HasPrefix(response, []byte("error:")) {
+		text = response
+	}
+	for i := 0; len(text) > 0 && i < len(problemTypes); i++ {
+		if t := &problemTypes[i]; t.effect == disables && t.matches(text) {
+			a.record(t, m, e, text)
+			return
+		}
+	}
+}
+
+func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []byte) *problem {
+	key := problemKey{t, m}
+	p := a.problems[key]
+	if p == nil {
+		p = &problem{problemKey: key, quote: quote(e, text), cutOff: e.Lacks("error")}
+		a.problems[key] = p
+	}
+
+	p.count++
+	if t.handshake && betweenPeers(m, e, text) {
+		p.ofPeers++
+	}
+	p.fatal = p.fatal || e.Level == etcdlog.Fatal
+	p.survived = m.serving && !e.Bare && !t.exits
+	p.from = earliest(p.from, e.Time)
+	if now := (moment{e.Time, a.sequence}); now.after(p.last) {
+		p.last = now
+	}
+
+	name := strings.ReplaceAll(t.kindOrID(), "_", " ")
+	a.timeline.add(event{eventKey: eventKey{problemEvent, m, name}, from: e.Time, to: e.Time, took: tally{n: 1}})
+	return p
+}

@@ -1,0 +1,373 @@
+package logs
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// problemTypes are tried in this order, so the reason of an error comes before what it has prevented:
+// a database that cannot be opened because the disk is full is not damaged.
+var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runningProblems, lastResorts)
+
+// The kinds that several rows have. Kinds were released before there were IDs, and some cover several entries.
+const (
+	kindVersion       = "version"
+	kindCannotJoin    = "cannot_join"
+	kindConfiguration = "configuration"
+	kindInconsistent  = "data_inconsistent"
+	kindRejected      = "certificate_rejected"
+)
+
+var hostProblems = []problemType{
+	{
+		id: check.DiskFull, level: etcdlog.Warn, verb: cannotRun, text: "its disk is full",
+		phrases: []string{"no space left on device", "disk quota exceeded"},
+	},
+	{
+		id: check.DiskError, level: etcdlog.Error, verb: cannotRun, text: "its disk fails or is read-only",
+		phrases: []string{"input/output error", "read-only file system", "structure needs cleaning", "stale file handle", "stale NFS file handle"},
+	},
+	{
+		id: check.OutOfMemory, level: etcdlog.Error, text: "ran out of memory",
+		phrases: []string{"out of memory", "Out of memory", "Killed process", "oom-kill", "cannot allocate memory"},
+	},
+	{
+		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it cannot access a file or directory",
+		phrases: []string{"permission denied", "operation not permitted", "Access is denied", "error listing data dir"},
+	},
+	{
+		id: check.AddressInUse, level: etcdlog.Error, verb: doesNotStart, text: "another process listens on its address",
+		phrases: []string{"address already in use", "Only one usage of each socket address"},
+	},
+	{
+		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process uses its data directory",
+		phrases: []string{"file already locked", "db file is flocked by another process", "another etcd process is using"},
+	},
+	{
+		id: check.FileLimitTooLow, level: etcdlog.Error, verb: doesNotStart, text: "its limit on open files is too low",
+		phrases: []string{"of etcd process is too low"},
+	},
+	{
+		id: check.ArchitectureUnsupported, level: etcdlog.Fatal, verb: doesNotStart, text: "this release does not support its processor",
+		phrases: []string{"on unsupported architecture", "on unsupported platform"},
+	},
+	{
+		id: check.FileDescriptorsExhausted, kind: "file_descriptors", effect: disables, level: etcdlog.Warn, text: "ran out of file descriptors",
+		phrases: []string{"too many open files"},
+	},
+}
+
+var dataProblems = []problemType{
+	{
+		id: check.SnapshotNotApplied, level: etcdlog.Fatal, verb: hasStopped, text: "it could not use a snapshot of the leader",
+		phrases: []string{
+			"failed to open snapshot backend", "failed to restore mvcc store", "restore KV error", "failed to restore alarm store",
+			"restore alarms error", "failed to restore v2 store", "recovery store error", "leader snapshot from outdated index", "should > appliedi",
+			"isn't equal to snapshot index",
+		},
+	},
+	{
+		id: check.MissingSnapshot, level: etcdlog.Warn, verb: doesNotStart,
+		text: "its database is missing or older than its last snapshot, and there is no snap.db file to replace it",
+		phrases: []string{
+			"failed to find [SNAPSHOT-INDEX].snap.db", "failed to recover v3 backend from snapshot", "recovering backend from snapshot error",
+			"failed to find database snapshot file", "of the backend is missing", "does not match with snapshot", "is older than snapshot index",
+		},
+	},
+	{
+		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, text: "its write-ahead log or snapshot file is damaged or incomplete",
+		phrases: []string{
+			"crc mismatch", "max entry size limit exceeded", "unexpected block type", "failed to parse WAL",
+			"bad wal name", "parse correct name should never fail", "failed to recover from snapshot", "recovered store from snapshot error",
+		},
+		pattern: regexp.MustCompile(`(^|[ (])(wal|walpb|snap): `), // The errors of these packages, not paths that end so.
+	},
+	{
+		id: check.LostLog, level: etcdlog.Error, verb: doesNotStart,
+		text: "it has lost entries that it had confirmed, as when its data directory was emptied or replaced",
+		phrases: []string{
+			"Was the raft log corrupted, truncated, or lost", "is out of range [", "conflict with committed entry", "missing log entry [",
+			"is out of bound lastindex", "unexpected committed entry index", "first index of committed entry", "need non-empty snapshot",
+		},
+	},
+	{
+		id: check.CorruptDatabase, level: etcdlog.Error, verb: doesNotStart, text: "its database file is damaged",
+		phrases: []string{
+			// of bbolt
+			"invalid database", "checksum error", "invalid page type", "invalid freelist page", "freepages: failed", "already freed",
+			"Page expected to be", "page expected to be", "file size too small", "unexpected fault address", "cannot free page", "above high water mark",
+			// of the keys
+			"cannot unmarshal event", "failed to unmarshal mvccpb", "range failed to find revision pair", "range cannot find rev", "store.keyindex: ",
+			"with an unexpected smaller revision", "got an unexpected empty keyIndex", "unexpected non-empty generations", "tombstone an existing key",
+			"invalid revision length", "invalid separator in bucket key", "negative revision", "failed to recover store from backend",
+			"failed to delete during compaction", "delete failure during compaction",
+			// of the other buckets
+			"failed to find a bucket", "failed to unmarshal 'authpb", "failed to unmarshal user struct", "failed to unmarshal role struct",
+			"failed to unmarshal lease", "lease ID must be 8-byte", "unmarshal confState json", "when getting cluster version from backend",
+			"failed to unmarshal downgrade information", "downgrade target version from backend",
+		},
+		pattern: regexp.MustCompile(`^bucket \S+ does not exist`),
+	},
+	{
+		id: check.MembershipDamaged, level: etcdlog.Fatal, verb: doesNotStart, text: "the member list in its data is damaged, or contradicts itself",
+		phrases: []string{
+			"removed all voters", "ConfStates not equivalent", "unable to restore config", "empty confstate", "members in v2store doesn't match",
+			"failed to update; member unknown", "error updating attributes of unknown member", "failed to find local ID", "couldn't read members from backend",
+			"nodeToMember", "failed to parse member id", "unexpected parse member id error", "unexpected removal of unknown", "failed to save member to store",
+			"failed to delete member from", "failed to save member to backend", "failed to create removedMember", "failed to update raftAttributes",
+			"failed to update attributes", "create raftAttributes should never", "delete member should never", "create removedMember should never",
+			"update raftAttributes should never", "member should always have some peer url", "two member with same name", "two members with the given name",
+		},
+	},
+}
+
+var clusterProblems = []problemType{
+	{
+		id: check.AlreadyBootstrapped, level: etcdlog.Error, verb: doesNotStart,
+		text:    "its data directory is empty, but the cluster knows it as a member that has run before",
+		phrases: []string{"has already been bootstrapped"},
+	},
+	{
+		id: check.MemberRemoved, kind: "removed", level: etcdlog.Warn, exits: true, verb: doesNotStart, text: "it was removed from the cluster",
+		phrases: []string{"permanently removed from the cluster", "data-dir used by this member must be removed"},
+	},
+	{
+		id: check.V2Data, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		text:    "its raft snapshot or write-ahead log has data of the v2 API, which etcd rejects from 3.6",
+		phrases: []string{"illegal v2store content", "disallowed custom content in v2store", "disallowed v2 WAL"},
+	},
+	{
+		id: check.EtcdOlderThanData, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		text:    "the etcd that was started is older than the version of its data",
+		phrases: []string{"is lower than determined cluster version", "cannot be downgraded", "cluster has data from version"},
+	},
+	{
+		id: check.VersionDoesNotFit, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		text: "its version of etcd does not fit its data or the cluster",
+		phrases: []string{
+			"invalid downgrade", "incompatible with current running cluster", "cannot downgrade storage", "storage schema", "storage version",
+			"cannot create migration plan", "missing term information", "not implemented apply",
+		},
+		pattern: regexp.MustCompile(`version \S+ is not supported`),
+	},
+	{
+		id: check.JoinPeersUnreachable, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		text:    "it cannot join, because it gets the member list from none of its peers",
+		phrases: []string{"cannot fetch cluster info from peer urls", "from the given URLs"},
+	},
+	{
+		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		text:    "it cannot join, because its --initial-cluster differs from the member list",
+		phrases: []string{"member count is unequal", "error validating peerURLs", "no match found for existing member"},
+	},
+	{
+		id: check.TooManyLearners, level: etcdlog.Fatal, verb: doesNotStart, text: "its member list has more learners than it allows",
+		phrases: []string{"too many learner members"},
+	},
+	{
+		id: check.DiscoveryFailed, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot find its peers through DNS or the discovery service",
+		phrases: []string{
+			"discovery: ", "discovery service", "discovery token", "discovery cluster", "SRV records", "from DNS for", "invalid peer registry key",
+			"invalid proxy address",
+		},
+	},
+}
+
+var settingProblems = []problemType{
+	{
+		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
+		text:    "this version of etcd does not have one of its flags",
+		phrases: []string{"flag provided but not defined", "is not a valid flag", "bad flag syntax", "unrecognized feature gate"},
+	},
+	{
+		id: check.VariableConflicts, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		text: "one of its settings is both a flag and a variable", phrases: []string{"conflicting environment variable"},
+	},
+	{
+		id: check.AddressNotOfHost, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		text: "its host does not have the address on which it is to listen", phrases: []string{"bind: cannot assign requested address"},
+	},
+	{
+		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		text: "its --initial-cluster does not fit its name or its peer URLs",
+		phrases: []string{
+			"but missing from --initial", "couldn't find local name", "to match --initial-cluster", "initial cluster unset",
+			"member exists with identical ID", "error setting up initial cluster",
+		},
+		pattern: regexp.MustCompile(`initial cluster \S+ has duplicate url`),
+	},
+	{
+		id: check.URLInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its URLs is missing or malformed",
+		phrases: []string{
+			`"host:port"`, "expected IP in URL", "unexpected empty host", "--advertise-client-urls is required", "no valid URLs given",
+			"URL must not contain a path", "URL scheme must be", "first path segment in URL", "error setting up listen-", "error setting up advertise-",
+			"error setting up initial-advertise-",
+		},
+	},
+	{
+		id: check.TimingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart,
+		text: "its heartbeat interval or election timeout is out of range", phrases: []string{"--heartbeat-interval", "--election-timeout"},
+	},
+	{
+		id: check.LoggingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up its log",
+		phrases: []string{
+			"log-output", "logoutput", "--logger=", "unknown logger option", "log rotation config", "can't find journal", "cannot create raft logger",
+			"open sink ",
+		},
+	},
+	{
+		id: check.TLSSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings for TLS are invalid",
+		phrases: []string{
+			"cipher suite", "CipherSuites", "unexpected TLS version", "is greater than max version", "AllowedCN", "AllowedHostname",
+			"selfSignedCertValidity", "invalid peer-transport-security",
+		},
+	},
+	{
+		id: check.TokenSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its --auth-token is invalid",
+		phrases: []string{"auth: invalid auth options", "auth: invalid auth signature", "auth: missing key", "auth: public and private", "signing method"},
+	},
+	{
+		id: check.SettingsConflict, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings do not fit together",
+		phrases: []string{
+			"multiple discovery or bootstrap flags", "discovery URL should not be set", "--discovery-endpoints must", "v2 discovery settings",
+			"cannot bind both", "are mutually exclusive", "at the same time", "flags are set", "requires enabling feature gate",
+			"requires experimental-enable", "--discovery-fallback can't",
+		},
+	},
+	{
+		id: check.ConfigFileUnreadable, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot read its configuration file",
+		phrases: []string{"error converting YAML", "error unmarshaling JSON", ".yml: ", ".yaml: ", ".conf: "},
+	},
+	{
+		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its settings has an invalid value",
+		phrases: []string{
+			"invalid value", "invalid boolean", "flag needs an argument", "unexpected clusterState", "compaction-mode", "compaction mode",
+			"CompactionRetention", "must be >0", "tracing sampling rate", "distributed tracing config", "missing bool value", "cannot set feature gate",
+			"unsupported bootstrap config",
+		},
+	},
+}
+
+var runningProblems = []problemType{
+	{
+		id: check.ClusterIDMismatch, effect: disables, level: etcdlog.Warn, phrases: []string{"cluster ID mismatch"},
+		text: "and one of its peers belong to different clusters (cluster ID mismatch)",
+	},
+	{
+		id: check.AlarmActive, detail: cluster.NoSpace, kind: "nospace", effect: disables, level: etcdlog.Warn,
+		text:    "rejected writes: the database reached its quota (alarm NOSPACE)",
+		phrases: []string{"NOSPACE", "database space exceeded", "exceeded backend quota", "etcdserver: no space"},
+	},
+	{
+		id: check.AlarmActive, detail: cluster.Corrupt, kind: kindInconsistent, effect: disables, level: etcdlog.Warn,
+		text: "rejected requests: the members have different data (alarm CORRUPT)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
+	},
+	{
+		id: check.DataInconsistent, effect: disables, level: etcdlog.Warn, text: "found that the members have different data",
+		phrases: []string{"found data inconsistency", "found different hash values", "found hash mismatch"},
+	},
+	{
+		id: check.AuthRevisionOld, kind: "auth_revision", effect: disables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
+		text: "rejected requests that were made before the last change of users or roles, as it counts them. " +
+			"If other members do not log that, they have applied those writes, and the data differs",
+	},
+	{
+		id: check.CertificateExpired, effect: disables, level: etcdlog.Warn, handshake: true,
+		text:    "has connections that fail because a certificate has expired or is not valid yet",
+		phrases: []string{"certificate has expired", "expired certificate"},
+	},
+	{
+		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
+		phrases: []string{
+			"TLS key/cert", "KeyFile and C", "self-signed c", "could not get certs", "failed to find any PEM", "private key does not match",
+		},
+	},
+	{
+		id: check.CertificateFiles, level: etcdlog.Fatal, broad: true, verb: doesNotStart, text: "it cannot load its certificate or key",
+		phrases: []string{".crt", ".pem", ".key", "tls: ", "x509: ", "TLS", "cert-file", "key-file"},
+	},
+	{
+		id: check.CertificateWrongName, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text: "rejects a certificate that does not name the address of its host, as when it was copied from another one",
+		phrases: []string{
+			"does not match any of DNSNames", "certificate is valid for", "contain any IP SANs", "not valid for any names", "legacy Common Name",
+		},
+	},
+	{
+		id: check.CertificateWrongUsage, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text:    "rejects a certificate that lacks a usage: those of members must allow both server and client authentication",
+		phrases: []string{"incompatible key usage"},
+	},
+	{
+		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text: "rejects a certificate from another CA that has the same name as its own, as when a rebuilt host has created a new CA",
+		phrases: []string{
+			"crypto/rsa: verification error", "ECDSA verification failure", "Ed25519 verification failure", "signature algorithm specifies an",
+		},
+	},
+	{
+		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text: "rejects a certificate from a CA that it does not trust", phrases: []string{"signed by unknown authority"},
+	},
+	{
+		id: check.CertificateNotAllowed, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text:    "rejects a certificate whose name is not allowed",
+		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
+	},
+	{
+		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true, vague: true,
+		text:    "has connections that fail because a certificate is missing or rejected",
+		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
+	},
+	{
+		id: check.ClockDrift, effect: disturbs, level: etcdlog.Warn, phrases: []string{"prober found high clock drift"},
+		text: "and a peer have clocks that differ by more than a second, or the probe between them was delayed that long",
+	},
+}
+
+// lastResorts name what etcd was doing. They hold if its error has none of the reasons above.
+var lastResorts = []problemType{
+	{
+		id: check.CorruptWAL, level: etcdlog.Error, byDefault: true, verb: doesNotStart, text: "it cannot read its write-ahead log",
+		phrases: []string{"failed to read WAL", "failed to open WAL", "read wal error", "open wal error", "cannot be repaired", "failed to repair WAL"},
+	},
+	{
+		id: check.DefragmentationFailed, level: etcdlog.Fatal, verb: hasStopped, text: "a defragmentation failed",
+		phrases: []string{"during defrag", "tmp database", "db.tmp", "cannot rename database", "failed to close database: ", "cannot close database"},
+	},
+	{
+		id: check.TransactionFailed, level: etcdlog.Fatal, verb: hasStopped, text: "it could not finish a transaction",
+		phrases: []string{"unexpected error during txn"},
+	},
+	{
+		id: check.DataDirUnusable, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot use its data directory",
+		phrases: []string{
+			"cannot access data directory", "cannot access member directory", "failed to list data directory",
+			"invalid datadir", "v2 http proxy has already been", "failed to open database", "cannot open database at",
+		},
+	},
+	{
+		id: check.WriteFailed, level: etcdlog.Fatal, verb: cannotRun, text: "it cannot write to its data directory",
+		phrases: []string{
+			"cannot write to ", "create snapshot directory", "failed to create WAL", "create wal error", "failed to save hard state", "failed to save Raft",
+			"failed to save state and entries", "failed to save snapshot", "save snapshot error", "failed to sync Raft", "failed to release ",
+			"failed to purge ", "WAL during ", "close Raft storage", "raft close storage error", "failed to close old backend", "close backend error",
+			"close database snapshot", "failed to rename database snapshot", "begin tx", "commit tx", "rollback tx", "create a bucket",
+			"cannot create bucket", "failed to delete a ", "failed to write to a bucket", "key into bucket", "key from bucket",
+		},
+	},
+	{
+		id: check.ListenerFailed, level: etcdlog.Fatal, verb: hasStopped, text: "it could no longer accept connections",
+		phrases: []string{"listener failed"},
+	},
+	{
+		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are wrong",
+		phrases: []string{"failed to verify flags", "error verifying flags"},
+	},
+	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
+	{id: check.Crashed, level: etcdlog.Fatal, vague: true, broad: true, phrases: []string{""}},
+}

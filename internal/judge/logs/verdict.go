@@ -1,0 +1,255 @@
+package logs
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// evidence adds up the episodes in which a cause was found.
+type evidence struct {
+	suspect
+
+	signs    episode
+	episodes int64
+	weight   float64 // about the seconds that requests have lost
+
+	writes, bytes float64 // a second, in the worst episode
+}
+
+// reportCauses judges each episode and returns the causes, the most harmful first. Episodes that are
+// not explained get a finding too: before the causes, if they did far more harm.
+func (a *Analysis) reportCauses() (named, unknown []Finding) {
+	bySuspect := map[suspect]*evidence{}
+	for ep := range a.periods.episodes {
+		total := ep.total()
+		for _, m := range ep.members() {
+			if s := ep[m]; s.slow.n > 0 {
+				a.timeline.add(event{eventKey: eventKey{typ: slowRequests, member: m}, from: s.firstSlow, to: s.lastSlow, took: s.slow})
+			}
+		}
+
+		for _, s := range judge(ep) {
+			if bySuspect[s] == nil {
+				bySuspect[s] = &evidence{suspect: s, signs: episode{}}
+			}
+			bySuspect[s].add(ep, total)
+		}
+	}
+
+	all := slices.SortedFunc(maps.Values(bySuspect), func(x, y *evidence) int {
+		return cmp.Or(cmp.Compare(y.weight, x.weight), cmp.Compare(x.reason, y.reason), cmp.Compare(x.label(), y.label()))
+	})
+	for _, e := range all {
+		if e.reason != unexplained {
+			named = append(named, a.describe(e))
+		}
+	}
+
+	rest := bySuspect[suspect{reason: unexplained}]
+	switch {
+	case rest == nil:
+		return named, nil
+	case len(all) > 1 && rest.weight > 10*all[1].weight && all[0] == rest:
+		return slices.Insert(named, 0, a.describe(rest)), nil
+	}
+	return named, []Finding{a.describe(rest)}
+}
+
+func (e *evidence) add(ep episode, total *signs) {
+	for m, s := range ep {
+		e.signs.add(m, s)
+	}
+	e.episodes++
+	e.weight += total.slow.sum + total.syncs.sum + total.heartbeats.sum + total.defrags.sum + float64(total.elections+total.readIndex+total.timeouts.n)
+
+	if writes, bytes := total.writeRate(); writes > e.writes {
+		e.writes, e.bytes = writes, bytes
+	}
+}
+
+func (e *evidence) label() string {
+	if e.member == nil {
+		return ""
+	}
+	return e.member.label
+}
+
+// describe turns the evidence for a cause into words.
+func (a *Analysis) describe(e *evidence) Finding {
+	total := e.signs.total()
+	var f Finding
+	if e.member != nil {
+		kind, text := describeOnMember(e.reason, e.member.called(), e.signs[e.member])
+		f = causeFinding(kind, text, total)
+		f.Member = e.member.identity()
+	} else {
+		f = a.describeOnCluster(e, total)
+	}
+
+	// The member with the cause comes first.
+	const shownMembers = 7
+	members := e.signs.members()
+	if i := slices.Index(members, e.member); i > 0 {
+		members = slices.Insert(slices.Delete(members, i, i+1), 0, e.member)
+	}
+	for _, m := range members {
+		if figures := e.signs[m].figures(); figures != "" && len(f.Figures) < shownMembers {
+			f.Figures = append(f.Figures, m.shown()+": "+figures)
+		}
+	}
+	if e.episodes > 1 {
+		f.Figures = append(f.Figures, "These figures add up "+display.Count(e.episodes, "episode")+".")
+	}
+	return f
+}
+
+func causeFinding(kind cause.Kind, text string, total *signs) Finding {
+	f := newFinding(check.OfCause(kind), string(kind), cluster.Warning, total.from, total.to)
+	f.Text = text
+	return f
+}
+
+func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text string) {
+	switch r {
+	case byDefragmentation:
+		return cause.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.upTo("run"))
+	case byCompaction:
+		return cause.Maintenance, fmt.Sprintf("A long compaction probably held up %s: %s.", member, s.compactions.upTo("run"))
+	case bySlowSyncs:
+		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.upTo("fdatasync call"))
+	case bySlowCommits:
+		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for commits of its database, up to %s.",
+			member, display.Count(s.applies.n+s.locked.n, "small request"), display.Seconds(max(s.applies.longest, s.locked.longest).Seconds()))
+	case byLargeReads:
+		return cause.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.group), member, s.largeReads.describe("read"))
+	case byLargeWrites:
+		return cause.Writes, fmt.Sprintf("Large writes or deletions in %s kept %s busy: %s.",
+			printable(s.bigWrites.group), member, s.bigWrites.describe("request"))
+	default:
+		return cause.CPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need nothing else.",
+			member, display.Count(s.starved.n, "small request"), display.Seconds(s.starved.longest.Seconds()))
+	}
+}
+
+func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
+	switch e.reason {
+	case byFlood:
+		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: %s a second, about %s a second.",
+			printable(total.writes.group), display.Count(int64(e.writes), "write"), display.Bytes(e.bytes)), total)
+
+	case byRoundTrips:
+		return causeFinding(cause.Network, "The network between the members is probably slow: they only waited, steadily, "+
+			"and writes took twice as long through followers as through the leader.", total)
+
+	case byTimeouts:
+		return causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down: %s.",
+			calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
+
+	case byRefusals:
+		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.to)
+		f.Member = a.members.peer(total.refusals.peer)
+		f.Text = capitalised(calledPeer(f.Member)) + " was not running, or does not listen on its peer URL: " + printable(total.refusals.text) + "."
+		return f
+
+	default:
+		f := causeFinding(cause.Unknown, a.describeUnknown(e, total), total)
+		f.onlyWaiting = total.slow.n == 0
+		return f
+	}
+}
+
+func calledPeer(label string) string {
+	if label == "" {
+		return "a peer"
+	}
+	return "the member " + label
+}
+
+// describeUnknown says what is left as the cause.
+func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
+	var troubled []*member
+	for _, m := range e.signs.members() {
+		if e.signs[m].trouble() > 0 {
+			troubled = append(troubled, m)
+		}
+	}
+	all := len(a.members.distinct())
+
+	text := "The log does not show why "
+	switch {
+	case total.slow.n > 0:
+		text += fmt.Sprintf("%s took up to %s.", display.Count(total.slow.n, "request"), display.Seconds(total.slow.longest.Seconds()))
+	case total.heartbeats.n > 0:
+		text += "the leader sent heartbeats late."
+	case total.elections > 0:
+		text += "there were elections."
+	default:
+		text += "members waited for each other."
+	}
+
+	switch {
+	case total.cutOff > 0:
+		text += " Lines are cut off before the sizes or durations that would show it: save the log again, with whole lines."
+	case all > 2 && len(troubled) == 1:
+		text += fmt.Sprintf(" Only %s was affected: suspect its CPU, its disk, or its link to the leader.", troubled[0].called())
+	case total.heartbeats.longest >= 2*time.Second:
+		text += " No slow sync is logged although heartbeats were seconds late: suspect that the leader was paused or got no CPU time."
+	case total.heartbeats.n > 0:
+		text += " Late heartbeats point to the disk or the CPU of the leader, not to the network."
+	case total.slow.n > 0 && 10*total.waits.n >= 9*total.slow.n:
+		text += " They were victims that waited for raft: suspect the CPU or the disk of their member or of the leader, or the network."
+	default:
+		text += " A disk, a lack of CPU time or the network can cause that."
+	}
+	return text
+}
+
+func (l load) describe(noun string) string {
+	text := l.upTo(noun)
+	if l.largest >= sizeableBytes {
+		text += ", up to " + display.Bytes(float64(l.largest))
+	}
+	if l.keys > 1 {
+		text += ", up to " + display.Count(l.keys, "key")
+	}
+	return text
+}
+
+// figures returns what a member has logged, in one line.
+func (s *signs) figures() string {
+	var parts []string
+	add := func(n int64, text string) {
+		if n > 0 {
+			parts = append(parts, text)
+		}
+	}
+
+	add(s.syncs.n, s.syncs.upTo("slow sync"))
+	add(s.defrags.n, s.defrags.upTo("defragmentation"))
+	add(s.compactions.longest.Milliseconds()/100, s.compactions.upTo("compaction"))
+	add(s.slow.n, s.slow.upTo("slow request"))
+	add(s.largeReads.n+s.bigWrites.n, humanize.Comma(s.largeReads.n+s.bigWrites.n)+" large")
+	add(s.cutOff, display.Count(s.cutOff, "line")+" cut off")
+	add(s.waits.n, humanize.Comma(s.waits.n)+" waited for raft")
+	add(s.applies.n+s.locked.n, humanize.Comma(s.applies.n+s.locked.n)+" held up in the database")
+	add(s.writes.n-1, "slow writes took "+display.Seconds(s.writes.mean())+" on average")
+	add(s.heartbeats.n, display.Count(s.heartbeats.n, "late heartbeat"))
+	add(s.readIndex, display.Count(s.readIndex, "late ReadIndex response"))
+	if !s.justRestarted() {
+		add(s.elections, display.Count(s.elections, "line")+" about elections")
+	}
+	add(s.timeouts.n+s.refusals.n, display.Count(s.timeouts.n+s.refusals.n, "failed connection")+" to peers")
+	add(s.dropped, display.Count(s.dropped, "dropped message"))
+	return strings.Join(parts, "; ")
+}
