@@ -26,11 +26,13 @@ type explainFlags struct {
 }
 
 func addExplain(a *kingpin.Application) verb {
-	cmd := a.Command("explain", "Read etcd's log, and print why the cluster was slow or a member did not start, a timeline, and the expensive requests. "+
-		"This needs no configuration and no running member. Exit codes: 0 the log was read, 1 it cannot be read or has no line or error of etcd, 2 invalid flags.")
+	cmd := a.Command("explain", "Read etcd's log, and print why the cluster was slow or a member did not start, "+
+		"a timeline, and the expensive requests. This needs no configuration and no running member. "+
+		"Exit codes: 0 the log was read, 1 it cannot be read or has no line or error of etcd, 2 invalid flags.")
 	f := &explainFlags{}
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text, markdown or json.", cli.OneOf(explain.Formats...)).NoEnvar()
-	cmd.Arg("file", "Logs of the members of one cluster, also compressed with gzip, zstd or bzip2. Without any, or for -, standard input is read.").StringsVar(&f.files)
+	cmd.Arg("file", "Logs of the members of one cluster, also compressed with gzip, zstd or bzip2. "+
+		"Without any, or for -, standard input is read.").StringsVar(&f.files)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 

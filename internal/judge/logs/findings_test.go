@@ -80,6 +80,24 @@ func TestACrashHasItsEvidence(t *testing.T) {
 	}
 }
 
+// Real members have ended with these errors, which come from libraries and so are not in the list of exits.
+func TestErrorsOfLibraries(t *testing.T) {
+	const missing = `,"error":"open /etc/a: no such file or directory"`
+	for log, want := range map[string]check.ID{
+		line(0, "fatal", "listener failed", missing):                                                                             check.CertificateFiles,
+		line(0, "warn", "failed to verify flags", missing):                                                                       check.ConfigFileUnreadable,
+		line(0, "fatal", "discovery failed", `,"error":"invalid key: no PEM"`):                                                   check.TokenSettingsInvalid,
+		`panic: unrecognized level: "loud"`:                                                                                      check.LoggingInvalid,
+		`invalid boolean value "maybe" for -enable-pprof: parse error`:                                                           check.SettingInvalid,
+		"[WARNING] Deprecated '--logger=capnslog' flag is set\npanic: surprise":                                                  check.Crashed,
+		line(0, "warn", "failed to find [SNAPSHOT-INDEX].snap.db", "") + line(0, "panic", "failed to open snapshot backend", ""): check.SnapshotNotApplied,
+	} {
+		if got := ids(explain(t, log)); got != string(want) {
+			t.Errorf("%s: got %q, want %s", log, got, want)
+		}
+	}
+}
+
 func TestVersionsAreNoFindings(t *testing.T) {
 	r := explain(t, begins("a", "3.5.1"))
 	if len(r.Findings) > 0 || len(r.Steps) > 0 || len(r.Versions) == 0 || !strings.HasPrefix(r.Summary, "No slow request") {

@@ -26,9 +26,12 @@ type lastWord struct {
 	message     int    // the length of the message, with which the text begins
 }
 
+// routine reports whether the line has no level, and so may be mere information.
+func (w lastWord) routine() bool { return w.bare && w.level != etcdlog.Fatal }
+
 func (w *lastWords) add(e *etcdlog.Entry, text []byte) {
 	// Lines without a level are mostly routine, so only the last one is kept.
-	*w = slices.DeleteFunc(*w, func(old lastWord) bool { return old.bare && old.level != etcdlog.Fatal })
+	*w = slices.DeleteFunc(*w, lastWord.routine)
 	if len(*w) == maxLastWords {
 		*w = slices.Delete(*w, 0, 1)
 	}
@@ -48,10 +51,15 @@ func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
 
 // addCrash takes a fatal line that gives no known reason, and looks for one in the lines before it.
 func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, text []byte) {
-	recent := slices.DeleteFunc(slices.Clone(m.lastWords), func(w lastWord) bool { return e.Time.Sub(w.at).Abs() > lastWordsWithin })
-
 	// In the journal, the fatal line of etcd 3.4 has no level, and only systemd shows that it was the last.
-	if n := len(recent); n > 0 && recent[n-1].level != etcdlog.Fatal && (recent[n-1].bare || recent[n-1].level == etcdlog.Error) {
+	// Before any other end, such a line is routine.
+	exited := containsAny(e.Message, "process exited")
+	recent := slices.DeleteFunc(slices.Clone(m.lastWords), func(w lastWord) bool {
+		known := meaningOf(w.text, true)
+		return e.Time.Sub(w.at).Abs() > lastWordsWithin || w.routine() && !exited || known != nil && known.harmless
+	})
+
+	if n := len(recent); n > 0 && (recent[n-1].routine() || recent[n-1].level == etcdlog.Error) {
 		last := recent[n-1]
 		if t := typeOf(last.text, etcdlog.Fatal, !last.whole); t.effect != disturbs && !t.broad {
 			a.record(t, m, e, last.text)

@@ -64,7 +64,7 @@ var meanings = []meaning{
 	{id: check.DowngradeRejected, phrases: []string{"downgrade target version", "not found during downgrade", "downgrade job"}},
 	{id: check.RootUserMissing, phrases: []string{"root user does not"}},
 	{id: check.RootUserNeeded, phrases: []string{"invalid auth management"}},
-	{id: check.RequestCanceled, harmless: true, phrases: []string{"etcdserver: watch canceled", "etcdserver: request canceled"}},
+	{id: check.RequestCanceled, harmless: true, phrases: []string{"etcdserver: watch canceled", "etcdserver: request cancel"}},
 	{id: check.ServiceUnknown, phrases: []string{"unknown service etcdserverpb"}},
 	{id: check.PathNotFound, general: true, phrases: []string{"404 page not found", "404 Not Found"}},
 	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},

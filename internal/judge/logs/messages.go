@@ -76,7 +76,8 @@ func meaningOf(text []byte, aboutEtcd bool) *meaning {
 	if bytes.HasPrefix(text, []byte("rejected connection")) && containsAny(text, ": EOF", "connection reset by peer") {
 		return &portCheck
 	}
-	if aboutEtcd && containsAny(text, "http://") && containsAny(text, "/metrics") && containsAny(text, "EOF", "connection reset by peer", "malformed HTTP response") {
+	scrape := aboutEtcd && containsAny(text, "http://") && containsAny(text, "/metrics")
+	if scrape && containsAny(text, "EOF", "connection reset by peer", "malformed HTTP response") {
 		return &plainScrape
 	}
 

@@ -98,7 +98,8 @@ func generalMeaning(message []byte) *meaning {
 	informs := level == "I" || hasWord(text[:min(len(text), 64)], "info", "debug")
 	failed := level == "E" || level == "F" || refused ||
 		hasWord(text, "failed", "failure", "unable", "cannot", "can't", "could not", "couldn't", "unhealthy", "not healthy", "timed out") ||
-		!informs && (timeout || containsAny(message, "Error", "Exception", "ERRO[", "FATA[", "/FAILURE") || hasWord(text, "error", "err", "fatal", "panic", "crit", "critical", "emerg"))
+		!informs && (timeout || containsAny(message, "Error", "Exception", "ERRO[", "FATA[", "/FAILURE") ||
+			hasWord(text, "error", "err", "fatal", "panic", "crit", "critical", "emerg"))
 
 	switch {
 	case !failed:

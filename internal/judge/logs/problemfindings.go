@@ -109,6 +109,10 @@ func (p *problem) followsFrom(other *problem) bool {
 		return true
 	}
 
+	if p.typ.id == check.MissingSnapshot && !p.fatal && other.typ.id == check.SnapshotNotApplied && p.near(other) {
+		return true // The missing file is the leader's snapshot, and the member's own database may be whole.
+	}
+
 	// A full database or an expired certificate does not end the process, unless its line is fatal.
 	ends := other.typ.effect == stops || other.fatal
 	return p.typ.effect == stops && p.typ.vague && !other.typ.vague && ends && p.near(other)

@@ -115,7 +115,8 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	if e.Bare {
 		level = max(level, etcdlog.Error)
 	}
-	if level == etcdlog.Info && hasPrefix(e.Message, "db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration") {
+	if level == etcdlog.Info && hasPrefix(e.Message,
+		"db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration") {
 		level = etcdlog.Warn
 	}
 	if level == etcdlog.Info || m.lastWords.repeatedBy(e) {

@@ -18,7 +18,6 @@ const (
 	kindVersion       = "version"
 	kindCannotJoin    = "cannot_join"
 	kindConfiguration = "configuration"
-	kindInconsistent  = "data_inconsistent"
 	kindRejected      = "certificate_rejected"
 )
 
@@ -83,6 +82,7 @@ var dataProblems = []problemType{
 		phrases: []string{
 			"crc mismatch", "max entry size limit exceeded", "unexpected block type", "failed to parse WAL",
 			"bad wal name", "parse correct name should never fail", "failed to recover from snapshot", "recovered store from snapshot error",
+			"cannot use none as id", // An empty log has no ID.
 		},
 		pattern: regexp.MustCompile(`(^|[ (])(wal|walpb|snap): `), // The errors of these packages, not paths that end so.
 	},
@@ -116,8 +116,9 @@ var dataProblems = []problemType{
 		id: check.MembershipDamaged, level: etcdlog.Fatal, verb: doesNotStart, text: "the member list in its data is damaged, or contradicts itself",
 		phrases: []string{
 			"removed all voters", "ConfStates not equivalent", "unable to restore config", "empty confstate", "members in v2store doesn't match",
-			"failed to update; member unknown", "error updating attributes of unknown member", "failed to find local ID", "couldn't read members from backend",
-			"nodeToMember", "failed to parse member id", "unexpected parse member id error", "unexpected removal of unknown", "failed to save member to store",
+			"failed to update; member unknown", "error updating attributes of unknown member", "failed to find local ID",
+			"couldn't read members from backend", "nodeToMember", "failed to parse member id", "unexpected parse member id error",
+			"unexpected removal of unknown", "failed to save member to store",
 			"failed to delete member from", "failed to save member to backend", "failed to create removedMember", "failed to update raftAttributes",
 			"failed to update attributes", "create raftAttributes should never", "delete member should never", "create removedMember should never",
 			"update raftAttributes should never", "member should always have some peer url", "two member with same name", "two members with the given name",
@@ -216,7 +217,7 @@ var settingProblems = []problemType{
 		id: check.LoggingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up its log",
 		phrases: []string{
 			"log-output", "logoutput", "--logger=", "unknown logger option", "log rotation config", "can't find journal", "cannot create raft logger",
-			"open sink ",
+			"open sink ", "unknown level ", "unrecognized level",
 		},
 	},
 	{
@@ -228,7 +229,9 @@ var settingProblems = []problemType{
 	},
 	{
 		id: check.TokenSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its --auth-token is invalid",
-		phrases: []string{"auth: invalid auth options", "auth: invalid auth signature", "auth: missing key", "auth: public and private", "signing method"},
+		phrases: []string{
+			"auth: invalid auth options", "auth: invalid auth signature", "auth: missing key", "auth: public and private", "signing method", "invalid key: ",
+		},
 	},
 	{
 		id: check.SettingsConflict, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings do not fit together",
@@ -240,7 +243,8 @@ var settingProblems = []problemType{
 	},
 	{
 		id: check.ConfigFileUnreadable, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot read its configuration file",
-		phrases: []string{"error converting YAML", "error unmarshaling JSON", ".yml: ", ".yaml: ", ".conf: "},
+		phrases: []string{"error converting YAML", "error unmarshaling JSON", ".yml: ", ".yaml: "},
+		pattern: regexp.MustCompile(`^(failed to verify flags:|error verifying flags,) (open|read) `),
 	},
 	{
 		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its settings has an invalid value",
@@ -263,7 +267,7 @@ var runningProblems = []problemType{
 		phrases: []string{"NOSPACE", "database space exceeded", "exceeded backend quota", "etcdserver: no space"},
 	},
 	{
-		id: check.AlarmActive, detail: cluster.Corrupt, kind: kindInconsistent, effect: disables, level: etcdlog.Warn,
+		id: check.AlarmActive, detail: cluster.Corrupt, kind: "data_inconsistent", effect: disables, level: etcdlog.Warn,
 		text: "rejected requests: the members have different data (alarm CORRUPT)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
 	},
 	{
@@ -285,6 +289,8 @@ var runningProblems = []problemType{
 		phrases: []string{
 			"TLS key/cert", "KeyFile and C", "self-signed c", "could not get certs", "failed to find any PEM", "private key does not match",
 		},
+		// Errors about the data directory say so. Only those about certificates and keys come without any words.
+		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, broad: true, verb: doesNotStart, text: "it cannot load its certificate or key",

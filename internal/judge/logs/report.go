@@ -148,8 +148,10 @@ func (a *Analysis) summarize(r *Report) {
 		r.Summary = r.Findings[0].Text
 	}
 
-	if unread := lines.NotUnderstood + lines.TooLong + lines.CutOff; (lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total() || lines.TooLong > lines.Etcd {
-		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.", unread, display.Count(lines.Total(), "line"), oneEntryALine)
+	unread := lines.NotUnderstood + lines.TooLong + lines.CutOff
+	if (lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total() || lines.TooLong > lines.Etcd {
+		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.",
+			unread, display.Count(lines.Total(), "line"), oneEntryALine)
 		if len(r.Findings) == 0 {
 			r.Summary = r.Unread
 		}
@@ -291,15 +293,17 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 
 	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" did not fit.")
 	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" did not fit into the timeline.")
-	add(a.periods.width > episodeLength*firstWidth, fmt.Sprintf("The log is so long that it was judged in periods of %s. A shorter part gives a more exact answer.",
-		time.Duration(a.periods.width)*time.Second))
+	add(a.periods.width > episodeLength*firstWidth,
+		fmt.Sprintf("The log is so long that it was judged in periods of %s. A shorter part gives a more exact answer.",
+			time.Duration(a.periods.width)*time.Second))
 	add(r.lines().WithoutZone > 0, "Some times have no zone in the log. They are shown as they are, and merged as if they were UTC.")
 
 	hasRequests := len(r.Expensive)+len(r.Victims) > 0
 	hasCallers := slices.ContainsFunc(slices.Concat(r.Expensive, r.Victims), func(g Requests) bool { return len(g.Callers) > 0 })
 	add(a.sampled, "etcd has sampled this log: of more than 100 equal messages in a second, it writes every hundredth. The counts are too low.")
 	add(hasRequests && !a.sampled, "etcd logs only requests of more than 100 ms, and samples frequent messages, so the counts are lower bounds.")
-	add(hasCallers, "Callers are logged from 300 ms. On Kubernetes they are the API servers, whose audit log has the client; for HTTP clients, it is etcd itself.")
+	add(hasCallers, "Callers are logged from 300 ms. "+
+		"On Kubernetes they are the API servers, whose audit log has the client; for HTTP clients, it is etcd itself.")
 
 	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return strings.HasPrefix(m.Version, "3.7") })
 	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes uses for lists from 1.37: large reads may be missing here.")
