@@ -24,7 +24,7 @@ func command(t *testing.T, args ...string) (code int, stdout, stderr string) {
 const openToAll = `WHO                         MAY                  CLUSTERS
 anyone who can reach :8080  read                 all
 nobody                      change anything      (api.enable_admin is false)
-programs on this host       reload; send alerts  
+programs on this host       reload; send alerts
 If serve runs with --web.config.file, callers also need the password or certificate that it asks for.
 Remedies change nothing: remediation.enabled is false.
 `

@@ -52,8 +52,9 @@ func sampleOf(f *kingpin.FlagModel) string {
 	return "--" + f.Name + "=20"
 }
 
-// judged are the thresholds in cluster.Limits, from which the health is assessed.
-const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space-percent threshold.db-quota-ratio-* threshold.wal-fsync-* threshold.backend-commit-* threshold.certificate-*"
+// judged are the thresholds that the entries of the catalogue compare with.
+const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space-percent threshold.db-quota-ratio-* " +
+	"threshold.wal-fsync-* threshold.backend-commit-* threshold.certificate-* threshold.snapshot-max-age-seconds"
 
 // readDirectly has, by command, the flags that are no settings to compare, because the command's own
 // function reads their variable. A flag belongs here only if it does so on every path that

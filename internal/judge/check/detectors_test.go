@@ -10,7 +10,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
@@ -42,7 +41,7 @@ func TestSpace(t *testing.T) {
 	history := func(revision int64, metrics values) Cluster {
 		return Of(Reports(func(s *cluster.Status) { s.Revision = cluster.Known(revision) })).Metrics(1, metrics)
 	}
-	noQuota := func(v *fleet.View) { v.Quotas = map[cluster.ID]cluster.Quota{1: {Bytes: cluster.QuotaOfFlag(-1).V}} }
+	noQuota := func(v *View) { v.Quotas = map[cluster.ID]cluster.Quota{1: {Bytes: cluster.QuotaOfFlag(-1).V}} }
 
 	expect(t, check.Space, []found{
 		{"large, without a quota", Of(Holds(9 * GiB)).With(noQuota), "warning database_too_large m1"},
@@ -75,10 +74,10 @@ func syncs(fast int, lengths ...float64) cluster.DigestIncrease {
 
 func TestSpeed(t *testing.T) {
 	few := func(s cluster.Syncs) Cluster {
-		return Three().With(func(v *fleet.View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
+		return Three().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
 	}
 	fsyncs := func(i cluster.DigestIncrease) Cluster { return few(cluster.Syncs{Fsyncs: i}) }
-	idle := SlowSyncs(cluster.DigestWALFsync).With(func(v *fleet.View) { v.Disks = nil })
+	idle := SlowSyncs(cluster.DigestWALFsync).With(func(v *View) { v.Disks = nil })
 	const short, long = 1200 * time.Millisecond, 6 * time.Second
 
 	expect(t, check.Speed, []found{
@@ -116,7 +115,7 @@ func TestAddresses(t *testing.T) {
 		{"a network for peers", Of(apart(1), apart(2), apart(3)), ""},
 		{"the same, and a member that has not started", Of(apart(1), Unstarted), ""},
 		{"etcd's defaults, seen from another host", local, "info client_url_local m1"},
-		{"etcd's defaults, seen from its own", local.With(func(v *fleet.View) { v.Configured = []string{"http://127.0.0.1:2379"} }), ""},
+		{"etcd's defaults, seen from its own", local.With(func(v *View) { v.Configured = []string{"http://127.0.0.1:2379"} }), ""},
 		{"loopback among other addresses", Of(both), ""},
 	})
 }
@@ -165,7 +164,7 @@ func TestCertificates(t *testing.T) {
 // Nobody is told to grant the role root for a comparison that failed for another reason.
 func TestAccessToHashes(t *testing.T) {
 	failed := func(why cluster.Reason) Cluster {
-		return Three().With(func(v *fleet.View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
+		return Three().With(func(v *View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
 	}
 
 	expect(t, check.Access, []found{

@@ -235,7 +235,7 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 		steps = append(steps, display.Do("Check the port of the endpoint, which does not speak the protocol of etcd's clients. "+
 			"They use port 2379; port 2380 is for other members, and 2381 often has only metrics."))
 	}
-	if len(failed) == 0 || slices.ContainsFunc(failed, silent) {
+	if (len(failed) == 0 || slices.ContainsFunc(failed, silent)) && !s.logsShowWhyAllStopped() {
 		steps = append(steps, display.Do("Find out whether the network or etcd is down. On the members' hosts:",
 			"systemctl status etcd", explainLastLines, "crictl ps -a --name etcd"))
 	}
@@ -290,4 +290,15 @@ func spareTheRest(s *Situation, _ Finding) []display.Step {
 		return do("Add a third voting member. Until then, restarting either member interrupts all clients.")
 	}
 	return do("Until all voting members work again, do not restart, upgrade or defragment one that does.")
+}
+
+// logsShowWhyAllStopped reports whether there is a log for each endpoint that shows why its member does not run.
+func (s *Situation) logsShowWhyAllStopped() bool {
+	stopped := map[string]bool{}
+	for _, f := range s.Logs.Findings {
+		if f.ID.Has(Stops) && f.Severity == cluster.Critical && !f.over() {
+			stopped[f.Member] = true
+		}
+	}
+	return len(stopped) >= max(len(s.Configured), 1)
 }

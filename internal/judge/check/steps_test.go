@@ -8,7 +8,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
@@ -22,7 +21,7 @@ func behind(entries uint64) Member {
 func TestPlan(t *testing.T) {
 	full := cluster.Alarm{Member: 1, Type: cluster.NoSpace}
 	uneven := Of(Holds(1<<20), Holds(0.99*GiB), Holds(0.99*GiB))
-	otherRevision := func(v *fleet.View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
+	otherRevision := func(v *View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
 	lagUnknown := func(a *cluster.Answer, l *cluster.ListedMember) {
 		Learner(a, l)
 		a.Status.Applied = cluster.Opt[uint64]{}

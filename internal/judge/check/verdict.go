@@ -45,6 +45,8 @@ func explains(cause, effect *Finding) bool {
 		return false
 	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
+	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:
+		return false // A log covers many episodes, and its detector has compared their times.
 	case effect.notRunning && cause.Source != Log && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
 	case cause.Member == "" && cause.ID.Has(Stops):
@@ -57,10 +59,6 @@ func explains(cause, effect *Finding) bool {
 func withoutNeedlessUnknown(findings []Finding) []Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(unknown Finding) bool {
 		return unknown.ID == CauseUnknown && slices.ContainsFunc(findings, func(fact Finding) bool {
-			if unknown.Source == Log && fact.Source == Log {
-				return false // A log covers many episodes, and its detector has compared their times.
-			}
-
 			explainsOutage := slices.ContainsFunc(findings, func(f Finding) bool { return f.ID.Has(Connection) && explains(&fact, &f) })
 			return explainsOutage || explains(&fact, &unknown)
 		})

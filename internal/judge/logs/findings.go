@@ -64,7 +64,7 @@ func conclude(found []Finding, l check.Logs) (concluded []Finding, versions []ch
 		running = append(running, check.Running{Member: m.Label, Version: m.Version})
 	}
 
-	all := slices.Concat(ordered(found), check.Conclude(check.OfReleases(running, check.Log)))
+	all := slices.Concat(check.Conclude(l.Findings), check.Conclude(check.OfReleases(running, check.Log)))
 	all = check.Advise(all, check.Situation{Logs: l})
 	faults, _ := check.Split(all)
 	plan = check.Plan(faults)
@@ -79,28 +79,6 @@ func conclude(found []Finding, l check.Logs) (concluded []Finding, versions []ch
 		concluded = append(concluded, f)
 	}
 	return concluded, all[len(found):], plan
-}
-
-// ordered is check.Conclude, except that an unknown cause keeps its place. It is about other episodes
-// than the causes that were found, so it is not their symptom.
-func ordered(found []Finding) []check.Finding {
-	var known []check.Finding
-	for _, f := range found {
-		if f.ID != check.CauseUnknown {
-			known = append(known, f.Finding)
-		}
-	}
-	known = check.Conclude(known)
-
-	unknown := slices.IndexFunc(found, func(f Finding) bool { return f.ID == check.CauseUnknown })
-	if unknown < 0 {
-		return known
-	}
-	at := slices.IndexFunc(known, func(c check.Finding) bool { return c.Remark || c.ExplainedBy == "" && indexOf(found, c) > unknown })
-	if at < 0 {
-		at = len(known)
-	}
-	return slices.Insert(known, at, found[unknown].Finding)
 }
 
 // indexOf finds a finding again after the verdict has moved it.

@@ -119,7 +119,7 @@ func TestInspections(t *testing.T) {
 		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5001}, {"name": "m2"}]}`, "Failed", "More than 5000 changes behind: m1."},
 		{"consistency", twoOfThree, "Unknown", "Not all members respond: m3."},
 		{"consistency", `{}`, "Unknown", "No member responds."},
-		{"consistency", `{"reasons": [{"code": "data_inconsistent", "message": "Different."}]}`, "Failed", "Different."},
+		{"consistency", `{"findings": [{"id": "data_inconsistent", "text": "Different."}]}`, "Failed", "Different."},
 		{"", twoOfThree, "Unknown", "inspectionType is missing."},
 	} {
 		i := &v1alpha1.EtcdInspection{Spec: v1alpha1.EtcdInspectionSpec{ClusterName: "x", InspectionType: tt.kind}}
