@@ -97,6 +97,12 @@ func TestCorruptPlans(t *testing.T) {
 		{"the quorum would need an unseen learner", Promote{"m2"}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},
 		{"it would not", Promote{"m4"}, healthy(4, learner(4), unreached(4)), "promote_member m4"},
 		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |[quorum_lost]|`ctl repair quorum`"},
+		{
+			"and its cause",
+			RemoveFromCluster{"m2"},
+			healthy(2, down(2), func(f *Facts) { f.HasQuorum, f.Members[1].Started = cluster.Known(false), false }),
+			"refused: |[quorum_lost]|[member_unstarted]|Start m2 with the settings",
+		},
 	} {
 		p := c.do.Plan(c.facts)
 		got := in(p)

@@ -2,6 +2,7 @@ package ops
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -11,12 +12,21 @@ import (
 type refusal struct {
 	why     string
 	finding check.Finding
+	cause   *check.Finding // nil unless another finding explains it
 }
 
-// Error returns the reason, the ID of the finding, and its steps.
+// Error returns the reason, the ID of the finding and its steps, and then the same for its cause.
 func (r refusal) Error() string {
-	parts := []string{r.why + " [" + string(r.finding.ID) + "]."}
-	for _, s := range r.finding.Steps {
+	text := withSteps(r.why, r.finding)
+	if r.cause != nil {
+		text += ". " + withSteps("The cause: "+strings.TrimSuffix(r.cause.Text, "."), *r.cause)
+	}
+	return text
+}
+
+func withSteps(text string, f check.Finding) string {
+	parts := []string{text + " [" + string(f.ID) + "]."}
+	for _, s := range f.Steps {
 		parts = append(parts, s.String())
 	}
 	return strings.TrimSuffix(strings.Join(parts, " "), ".")
@@ -28,10 +38,17 @@ func (f *Facts) refusedFor(id check.ID, why string) error {
 	e := check.Evidence{Now: f.Now, Verdict: f.Verdict, Digests: f.Digests, Quotas: f.Quotas, Endpoints: f.Endpoints, Configured: f.Connection.Endpoints}
 	situation := check.Situation{Evidence: e, Config: f.Connection, Ctl: f.ctl()}
 
-	for _, finding := range check.Advise(check.Assess(&e).Findings, situation) {
-		if finding.ID == id {
-			return refusal{why: why, finding: finding}
+	findings := check.Advise(check.Assess(&e).Findings, situation)
+	first := func(id check.ID) *check.Finding {
+		if i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.ID == id }); i >= 0 {
+			return &findings[i]
 		}
+		return nil
 	}
-	return errors.New(why)
+
+	finding := first(id)
+	if finding == nil {
+		return errors.New(why)
+	}
+	return refusal{why: why, finding: *finding, cause: first(finding.ExplainedBy)}
 }

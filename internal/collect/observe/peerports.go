@@ -30,7 +30,7 @@ type memberState struct {
 	failure       cluster.Reason
 }
 
-func stateOf(m *cluster.Member) memberState {
+func memberStateOf(m *cluster.Member) memberState {
 	s := memberState{id: m.ID, started: m.Started, down: cluster.IsFalse(m.Up)}
 	if s.down && m.Failure != nil {
 		s.failure = m.Failure.Reason
@@ -46,7 +46,7 @@ func (c *Observer) TryPeerPorts(v *cluster.Verdict, always bool) {
 	wanted := always || (unseen > 0 && unseen < len(v.List))
 	states := make([]memberState, len(v.Members))
 	for i := range v.Members {
-		states[i], wanted = stateOf(&v.Members[i]), wanted || v.Members[i].Troubled()
+		states[i], wanted = memberStateOf(&v.Members[i]), wanted || v.Members[i].Troubled()
 	}
 
 	p := &c.peerPorts
@@ -91,7 +91,7 @@ func (c *Observer) PeerPorts(v *cluster.Verdict) (ports []cluster.PeerPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, result := range p.results {
-		if m := v.Member(result.Member); m != nil && slices.Contains(p.states, stateOf(m)) {
+		if m := v.Member(result.Member); m != nil && slices.Contains(p.states, memberStateOf(m)) {
 			ports = append(ports, result)
 		}
 	}

@@ -37,8 +37,13 @@ type Finding struct {
 	// Detail is what the steps of the entry need to know, such as the type of an alarm.
 	Detail string `json:"-"`
 
+	// These rule out links that the catalogue allows.
 	notRunning bool // no process listens, and only its log can say why
-	mayCause   []ID // for a known defect
+	silent     bool // no connection to its host comes about, and so no handshake
+	learner    bool // its member has no vote
+	byOutage   bool // the members that are down account for it
+
+	mayCause []ID // for a known defect
 }
 
 // decidesHealth reports whether the finding is a reason for the state of the cluster. A log shows
@@ -47,6 +52,11 @@ func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Sour
 
 // over reports whether the finding has ended.
 func (f Finding) over() bool { return !f.Ended.IsZero() }
+
+// showsWhyItStopped reports whether a log has shown what keeps its member from running. Slowness does not.
+func (f Finding) showsWhyItStopped() bool {
+	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+}
 
 // About reports whether the finding names that member.
 func (f Finding) About(member string) bool {
@@ -82,6 +92,7 @@ func Folded(findings []Finding) []Finding {
 		}
 		likewise[i] = append(likewise[i], f.Member)
 		folded[i].Figures = slices.Concat(folded[i].Figures, f.Figures)
+		folded[i].Steps = withSteps(folded[i].Steps, f.Steps)
 	}
 
 	for i, others := range likewise {

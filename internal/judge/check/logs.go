@@ -70,6 +70,8 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 		return cluster.IsFalse(e.Diverged) // Time does not mend it.
 	case m != nil && (f.ID.Has(Stops) || f.ID == PeerDown) && runs(m):
 		return true
+	case m == nil && f.dataIsLost() && allRun:
+		return true
 	case f.Severity != cluster.Critical:
 		return old
 	}
@@ -125,6 +127,17 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 		}
 	}
 	return nil
+}
+
+// mayBeVoterThatIsDown reports whether nothing that was observed rules that out for the writer of a log.
+func (l Logs) mayBeVoterThatIsDown(v *cluster.Verdict, label string) bool {
+	if m := l.live(v, label); m != nil {
+		return !runs(m) && !m.Learner
+	}
+
+	w := l.writer(label)
+	notListed := len(v.List) > 0 && (w.ID != "" || w.Name != "")
+	return !notListed && !w.foreignTo(v)
 }
 
 // foreignTo reports whether the log has the ID of a cluster that no endpoint belongs to.

@@ -58,18 +58,24 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 // names no member, so a plan has it only once.
 func recoverData(s *Situation, f Finding) []display.Step {
 	lost := s.withoutData()
-	voters, known := cmp.Or(s.Verdict.Voters, s.Logs.Voters).Get()
+	voters, known := s.voters().Get()
 	name := s.nameOf(f.Member)
 	replace := s.ctl("member replace " + name + " " + name + " --peer-urls=URL")
 
 	switch {
 	case cluster.IsTrue(s.Verdict.HasQuorum):
 		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", replace)
-	case known && 2*lost >= voters:
+	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // It may have stopped before it had read the whole member list.
+		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
+			"replace this one as the runbook describes. Otherwise no quorum is left.")
+	case s.tooManyWithoutData():
 		return s.recoverCluster(fmt.Sprintf("No quorum is left: the data of %d of %s cannot be used, so replacing members does not work.",
 			lost, display.Count(voters, "voting member")))
 	case !known && lost > 1:
 		return s.recoverCluster(fmt.Sprintf("The data of %d members cannot be used. Unless the cluster has more than %d, no quorum is left.", lost, 2*lost))
+	case cluster.IsFalse(s.Verdict.HasQuorum):
+		return do("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
+			"Then move its data aside, and replace it:", replace)
 	}
 
 	text, repair := s.repairQuorum()
@@ -103,12 +109,29 @@ func (s *Situation) repairQuorum() (text, command string) {
 func (s *Situation) withoutData() int {
 	var labels []string
 	for _, f := range s.Logs.Findings {
-		lost := f.ID.Has(LosesData) && f.ID != MemberRemoved && f.Severity == cluster.Critical
-		if lost && !runs(s.Logs.live(&s.Verdict, f.Member)) && !slices.Contains(labels, f.Member) {
+		if f.dataIsLost() && s.Logs.mayBeVoterThatIsDown(&s.Verdict, f.Member) && !slices.Contains(labels, f.Member) {
 			labels = append(labels, f.Member)
 		}
 	}
 	return len(labels)
+}
+
+// tooManyWithoutData reports whether the other members are too few for a quorum.
+func (s *Situation) tooManyWithoutData() bool {
+	voters, known := s.voters().Get()
+	return known && 2*s.withoutData() >= voters
+}
+
+func (s *Situation) voters() cluster.Opt[int] { return cmp.Or(s.Verdict.Voters, s.Logs.Voters) }
+
+// hasLostData reports whether it is of no use to start that member again.
+func (s *Situation) hasLostData(member string) bool {
+	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() && !f.over() })
+}
+
+// dataIsLost leaves out a member that was removed, which no longer counts towards the quorum.
+func (f Finding) dataIsLost() bool {
+	return f.ID.Has(LosesData) && f.ID != MemberRemoved && f.Severity == cluster.Critical
 }
 
 // nameOf returns a member for a command. The label of a log may be a host or a file, which etcd does not know.

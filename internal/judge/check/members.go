@@ -22,8 +22,12 @@ const (
 	Learner            ID = "learner"
 )
 
-// withoutAVote is what follows if a voting member does not take part.
-var withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
+var (
+	// withoutAVote is what follows if a voting member does not take part.
+	withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
+	// aboutVotes is what no learner can cause.
+	aboutVotes = slices.Concat(withoutAVote, []ID{QuorumUnknown, ToleranceUnknown})
+)
 
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
@@ -63,7 +67,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 }}
 
 func findMemberState(s *search, m *cluster.Member) {
-	hasQuorum := cluster.IsTrue(s.Verdict.HasQuorum)
+	hasQuorum, before := cluster.IsTrue(s.Verdict.HasQuorum), len(s.found)
 	switch {
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started.", m.Label).Figures = s.peerPortFigures(m)
@@ -85,6 +89,19 @@ func findMemberState(s *search, m *cluster.Member) {
 	case cluster.IsFalse(m.Confirmed):
 		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s answers, but cannot serve linearizable reads.", m.Label)
 	}
+
+	if len(s.found) > before {
+		s.found[before].learner, s.found[before].silent = m.Learner, s.hostIsSilent(m)
+	}
+}
+
+// hostIsSilent reports whether neither the peer port nor an endpoint of a member has given a sign of life.
+func (e *Evidence) hostIsSilent(m *cluster.Member) bool {
+	silence := []cluster.Reason{cluster.ReasonTimeout, cluster.ReasonUnreachable, cluster.ReasonDNS}
+	answered := func(f cluster.EndpointFailure) bool { return !slices.Contains(silence, f.Failure.Reason) }
+
+	port, closed := e.closedPeerPort(m)
+	return closed && slices.Contains(silence, port.Failure.Reason) && !cluster.IsTrue(m.Up) && !slices.ContainsFunc(e.failedAt(m), answered)
 }
 
 // addDown says what the failed connections show about the process of a member that is down.
@@ -149,6 +166,8 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 
 	remove := "etcdctl member remove " + m.ID.String()
 	switch {
+	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
+		return do("Leave the learner " + m.Label + " for later: it has no vote, and cannot be removed without a quorum.")
 	case m.Learner:
 		return do("Start the learner "+m.Label+". It has no vote, but no other learner can be added beside it. If you do not need it, remove it:", remove)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
@@ -181,16 +200,14 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	case slices.ContainsFunc(s.findings, critical):
 		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
 	case !known:
-		return do("It is not known how far it is behind. This promotes it if it has caught up:", promote)
+		return do("It is not known how far "+m.Label+" is behind. This promotes it if it has caught up:", promote)
 	case lag > cluster.CaughtUp:
-		return do(fmt.Sprintf("It is %d entries behind. If that does not shrink:", lag), showRunbook+"EtcdLearnerStuck")
+		return do(fmt.Sprintf("Member %s is %d entries behind. If that does not shrink:", m.Label, lag), showRunbook+"EtcdLearnerStuck")
 	}
-	return do("It has caught up. Unless it is meant to stay a learner:", promote)
+	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner:", promote)
 }
 
 // logShowsWhy reports whether the log of a member shows why it does not run.
 func (s *Situation) logShowsWhy(member string) bool {
-	return slices.ContainsFunc(s.findings, func(f Finding) bool {
-		return f.Source == Log && f.Member == member && f.Severity == cluster.Critical && !f.over()
-	})
+	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.showsWhyItStopped() })
 }

@@ -130,7 +130,9 @@ func findQuorum(s *search) {
 		s.add(QuorumUnknown, cluster.SeverityUnknown, "",
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
 	case cluster.IsFalse(v.HasQuorum):
-		s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
+		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
+		voters, known := v.Voters.Get()
+		f.byOutage = known && 2*len(votersDown(v)) >= voters
 	}
 }
 
@@ -263,19 +265,27 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	repair := display.Do("If members are lost for good, this prints how to continue with those that are left. It changes nothing:",
 		s.ctl("repair quorum"))
 
-	var down []string
-	for _, m := range s.Verdict.Members {
-		if cluster.IsFalse(m.Up) && m.Started && !m.Learner {
-			down = append(down, m.Label)
-		}
-	}
-	if len(down) == 0 {
+	down := slices.DeleteFunc(votersDown(&s.Verdict), s.hasLostData)
+	switch {
+	case s.tooManyWithoutData():
+		return []display.Step{look} // The findings about their data say how to go on.
+	case len(down) == 0:
 		return []display.Step{look, repair}
 	}
 
 	start := display.Do("Start the missing members ("+display.List(down)+") with their existing data. A leader is elected as soon as enough "+
 		"of them are back. Do not remove members, and do not use --force-new-cluster.", "systemctl start --no-block etcd", "journalctl -u etcd -n 100")
 	return []display.Step{start, look, repair}
+}
+
+// votersDown returns the voting members that have run, and do not answer.
+func votersDown(v *cluster.Verdict) (labels []string) {
+	for _, m := range v.Members {
+		if cluster.IsFalse(m.Up) && m.Started && !m.Learner {
+			labels = append(labels, m.Label)
+		}
+	}
+	return labels
 }
 
 func addOrForget(*Situation, Finding) []display.Step {

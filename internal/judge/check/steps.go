@@ -57,11 +57,7 @@ func Plan(findings []Finding) []display.Step {
 	steps := []display.Step{}
 	var runbooks []string
 	for _, f := range findings {
-		for _, s := range f.Steps {
-			if !slices.ContainsFunc(steps, func(t display.Step) bool { return t.Text == s.Text && slices.Equal(t.Commands, s.Commands) }) {
-				steps = append(steps, s)
-			}
-		}
+		steps = withSteps(steps, f.Steps)
 
 		name := RunbookName(f.ID.Check().Runbook)
 		if name != "" && !f.Remark && !slices.Contains(runbooks, showRunbook+name) {
@@ -75,6 +71,17 @@ func Plan(findings []Finding) []display.Step {
 	}
 	if len(runbooks) > 0 {
 		steps = append(steps, display.Do("For the complete procedure, and what to avoid, read the runbook:", runbooks...))
+	}
+	return steps
+}
+
+// withSteps returns the steps, followed by those of more that they lack.
+func withSteps(steps, more []display.Step) []display.Step {
+	steps = slices.Clip(steps)
+	for _, s := range more {
+		if !slices.ContainsFunc(steps, func(t display.Step) bool { return t.Text == s.Text && slices.Equal(t.Commands, s.Commands) }) {
+			steps = append(steps, s)
+		}
 	}
 	return steps
 }

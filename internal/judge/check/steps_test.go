@@ -34,7 +34,8 @@ func TestPlan(t *testing.T) {
 	}{
 		"two are killed": {
 			Of(Leaderless, Killed, Killed),
-			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "old data", "ctl repair quorum", "docs/platforms.md"}, "",
+			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "old data", "ctl repair quorum", "docs/platforms.md"},
+			"",
 		},
 		"one has never started": {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
 		"only a learner and a leaderless member answer": {
@@ -61,7 +62,8 @@ func TestPlan(t *testing.T) {
 		// A defragmentation alone frees nothing on members that have missed the compaction of another.
 		"a missed compaction": {
 			uneven.Metrics(1, values{cluster.DigestCompactRevision: 50}).Metrics(2, values{cluster.DigestCompactRevision: 0}),
-			[]string{"ctl compaction --keep-revisions=0"}, "",
+			[]string{"ctl compaction --keep-revisions=0"},
+			"",
 		},
 		"other revisions": {uneven.With(otherRevision), []string{"ctl compaction --keep-revisions=0"}, ""},
 	} {

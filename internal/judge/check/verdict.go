@@ -47,8 +47,14 @@ func explains(cause, effect *Finding) bool {
 		return false
 	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:
 		return false // A log covers many episodes, and its detector has compared their times.
-	case effect.notRunning && cause.Source != Log && !cause.notRunning:
+	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
+	case effect.silent && cause.Source == Handshakes:
+		return false
+	case cause.learner && slices.Contains(aboutVotes, effect.ID):
+		return false
+	case effect.byOutage && !cause.ID.Has(Outage|Stops):
+		return false
 	case cause.Member == "" && cause.ID.Has(Stops):
 		return effect.Member == "" // The log does not say which member it is about.
 	}

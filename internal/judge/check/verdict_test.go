@@ -38,6 +38,11 @@ const (
 
 func TestVerdict(t *testing.T) {
 	copied := cluster.Certificate{Kind: "peer", MissingName: "m3"}
+	unstartedLearner := func(a *cluster.Answer, l *cluster.ListedMember) {
+		Unstarted(a, l)
+		l.IsLearner = true
+	}
+
 	for name, c := range map[string]struct {
 		cluster Cluster
 		want    string
@@ -70,7 +75,19 @@ func TestVerdict(t *testing.T) {
 		"a certificate does not kill a process": {
 			Of(Well, Well, Killed).Presents(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
 		},
-		"nor does a disk": {
+		"nor does it turn off a host": {
+			Of(Well, Well, Fails(timeout)).PeerPorts("", "", timeout).Presents(copied),
+			"member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+		},
+		"a learner has no vote to miss": {
+			Of(Leaderless, Killed, Killed, unstartedLearner).PeerPorts("", refused, refused, refused),
+			"member_down m2, member_down m3, quorum_lost < member_down, peer_port_closed 4, member_unstarted 4 < peer_port_closed",
+		},
+		"the disk of the last member does not end the quorum": {
+			Of(Leaderless, Killed, Killed).With(ReadsTake(5, 1, "m1")).SlowFor(0, cause.Disk, "m1", ""),
+			"member_down m2, member_down m3, quorum_lost < member_down, slow_disk m1, reads_slow m1 < slow_disk",
+		},
+		"a disk does not kill a process": {
 			Of(Well, Well, Killed).SlowFor(0, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, slow_disk m3",
 		},
 		"a disk hangs": {
@@ -114,6 +131,18 @@ func TestOnlyEqualFindingsAreFolded(t *testing.T) {
 	alarms := Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}, cluster.Alarm{Member: 2, Type: cluster.Corrupt}, cluster.Alarm{Member: 3, Type: cluster.NoSpace})
 	folded := check.Folded(Of(alarms, Well, Well).Findings())
 	if len(folded) != 2 || !strings.HasSuffix(folded[0].Text, "The same applies to m3.") || !strings.Contains(folded[1].Text, "CORRUPT") {
+		t.Errorf("%+v", folded)
+	}
+}
+
+func TestFoldingKeepsTheStepsOfEachMember(t *testing.T) {
+	behind := func(a *cluster.Answer, l *cluster.ListedMember) {
+		Learner(a, l)
+		a.Status.RaftIndex, a.Status.Applied = cluster.Opt[uint64]{}, cluster.Opt[uint64]{}
+	}
+
+	folded := check.Folded(Of(Well, Learner, behind).Findings())
+	if len(folded) != 1 || len(folded[0].Steps) != 2 || !strings.Contains(folded[0].Steps[1].Text, "m3") {
 		t.Errorf("%+v", folded)
 	}
 }

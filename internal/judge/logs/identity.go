@@ -61,7 +61,7 @@ func membersIn(initial []byte) int {
 func (ms *members) learnFromRaft(m *member, message []byte) {
 	if _, rest, ok := bytes.Cut(message, []byte(" switched to configuration voters=(")); ok {
 		if voters, _, whole := bytes.Cut(rest, []byte(")")); whole {
-			m.voters = cmp.Or(len(bytes.Fields(voters)), m.voters)
+			m.voters = max(m.voters, len(bytes.Fields(voters))) // A restart replays the list from its first member.
 		}
 	}
 

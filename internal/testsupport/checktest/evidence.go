@@ -97,10 +97,10 @@ func SlowSyncs(histogram string) Cluster {
 }
 
 // Stalled lets m2 have stalls that ended so many seconds ago, the oldest first.
-func Stalled(why cluster.StallCause, length time.Duration, ago ...time.Duration) func(*fleet.View) {
+func Stalled(why cluster.StallCause, length time.Duration, ago ...int) func(*fleet.View) {
 	var stalls fleet.Stalls
 	for _, seconds := range ago {
-		stalls.Last = cluster.Stall{Member: 2, Cause: why, Length: length, Ended: Now.Add(-seconds * time.Second), Fsyncs: cluster.Known(1)}
+		stalls.Last = cluster.Stall{Member: 2, Cause: why, Length: length, Ended: Now.Add(-time.Duration(seconds) * time.Second), Fsyncs: cluster.Known(1)}
 		stalls.Recent = append(stalls.Recent, stalls.Last)
 	}
 	return func(v *fleet.View) { v.Stalls = map[cluster.ID]fleet.Stalls{2: stalls} }
