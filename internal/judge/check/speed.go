@@ -80,7 +80,6 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 	byRule("apply_lag", "EtcdApplyLag", "A member cannot apply writes fast enough."),
 	byRule("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
 	byRule("proposals_failing", "EtcdProposalsFailing", "Writes through a member fail."),
-	byRule("memory_high", "EtcdMemoryHigh", "A member uses more memory than the configured limit."),
 	byRule("cpu_high", "EtcdCPUHigh", "A member uses nearly all the cores that it may."),
 	byRule("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
 	byRule("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server waits long for etcd."),

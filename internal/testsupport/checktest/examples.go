@@ -87,6 +87,8 @@ var Examples = []Example{
 	{check.ReadsSlow, Three().With(ReadsTake(5, 0.37, "m2")), "at least half take 370 ms or longer, and the limit is 100 ms"},
 	{check.DiskWasSlow, Three().Metrics(2, nil, slowHistogram(cluster.DigestWALFsync)), "since it started, 1 in 100 WAL fsyncs took 384 ms"},
 
+	{check.MemoryBeyondDatabase, Of(Holds(GiB/64)).Metrics(1, values{cluster.DigestResidentMemory: GiB}), "1.0 GiB of memory for a database of 16.0 MiB"},
+
 	{check.CertificateExpired, Expires(-3 * time.Minute), "The certificate CN=m1 of https://m1:2379 expired 3 minutes ago."},
 	{check.CertificateExpiring, Expires(7 * 24 * time.Hour), "expires in 7 days."},
 	{check.CertificateWrongName, Three().Presents(copiedCertificate), "does not name m2. It names m1."},

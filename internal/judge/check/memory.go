@@ -1,0 +1,65 @@
+package check
+
+import (
+	"fmt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Memory is about what members keep in memory besides their database.
+const Memory Subject = "Memory"
+
+// MemoryBeyondDatabase is the entry for memory that the size of the database does not explain.
+const MemoryBeyondDatabase ID = "memory_beyond_database"
+
+// The resident memory includes the mapped database, and the index of its keys is of the same order.
+// Go's collector doubles what is live, and an idle member needs some tens of MiB.
+const (
+	memoryForAnyMember = 128 << 20
+	memoryPerDatabase  = 5
+)
+
+var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUnexplainedMemory)}, checks: []Check{
+	{
+		ID: MemoryBeyondDatabase, Meaning: "A member uses far more memory than its database explains.", Needs: []Source{MemberMetrics},
+		Limits:  fmt.Sprintf("It takes %s more than %d times the database.", display.Bytes(memoryForAnyMember), memoryPerDatabase),
+		Runbook: "EtcdMemoryHigh", Steps: keepLessInMemory,
+	},
+	byRule("memory_high", "EtcdMemoryHigh", "A member uses more memory than the configured limit."),
+}}
+
+func findUnexplainedMemory(s *search, m *cluster.Member) {
+	digest := s.Digests[m.ID]
+	resident, measured := digest.Value(cluster.DigestResidentMemory).Get()
+	database, reported := m.DBSize().Get()
+	if !measured || !reported || int64(resident) <= memoryForAnyMember+memoryPerDatabase*database {
+		return
+	}
+
+	f := s.add(MemoryBeyondDatabase, cluster.Info, m.Label, "Member %s uses %s of memory for a database of %s. "+
+		"The usual causes are recent large writes, which stay in its raft log, large reads and watchers.",
+		m.Label, display.Bytes(resident), display.Bytes(float64(database)))
+	if watchers, known := digest.Value(cluster.DigestWatchers).Get(); known {
+		f.Figures = append(f.Figures, fmt.Sprintf("watchers: %.0f", watchers))
+	}
+	if pending, known := digest.Value(cluster.DigestPendingEvents).Get(); known {
+		f.Figures = append(f.Figures, fmt.Sprintf("events that wait for watchers: %.0f", pending))
+	}
+}
+
+// keepLessInMemory follows server/etcdserver/server.go: up to 3.5, the raft log in memory is cut
+// only with a snapshot to disk, and since 3.6 after every 100 entries.
+func keepLessInMemory(s *Situation, f Finding) []display.Step {
+	raftLog := "It keeps up to 100,000 writes in memory, and never fewer than the last 5,000. Start it with --snapshot-count=10000, or less."
+	if m := s.member(f.Member); m != nil && m.Status != nil {
+		if release, ok := cluster.ParseRelease(m.Status.Version); ok && release.Compare(cluster.Release{3, 6}) >= 0 {
+			raftLog = "It keeps the last 5,000 writes in memory. Lower that with --snapshot-catchup-entries; --snapshot-count no longer bears on it."
+		}
+	}
+
+	return []display.Step{
+		display.Do("If clients write large values to " + f.Member + ", neither compaction nor defragmentation frees the memory. " + raftLog),
+		display.Do("For large reads and watchers, follow the runbook:", showRunbook+"EtcdMemoryHigh"),
+	}
+}
