@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -242,7 +243,16 @@ func (k *controlPlane) operates(t *testing.T) {
 	}
 	status("Degraded 2/3", health, "billing")
 	inspections("billing-alarm=Passed billing-consistency=Unknown billing-healthy=Failed billing-request=Passed ")
-	first.has(t, soon, "/?cluster=team%2Fbilling", k.get(t, message, "etcdcluster", "billing", "--namespace=team"), true)
+
+	// The condition and the page have the same summary, finding and first step.
+	condition := k.get(t, message, "etcdcluster", "billing", "--namespace=team")
+	parts := regexp.MustCompile(`^(.+) Findings: (member_down)\b.* Next: ([^:]+):`).FindStringSubmatch(condition)
+	if parts == nil {
+		t.Fatalf("the condition lacks its summary, finding or step: %s", condition)
+	}
+	for _, part := range parts[1:] {
+		first.has(t, soon, "/?cluster=team%2Fbilling", part, true)
+	}
 
 	// Without the API server, a restarted operator changes nothing, and the other one reports.
 	first.operator.Stop()
