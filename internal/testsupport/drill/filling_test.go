@@ -78,6 +78,15 @@ func nearlyFill(s *Site) *Machine {
 	s.T.Helper()
 	m1 := leading(s)
 	etcdtest.OK(s.T, write(s, sameKeys, quota*90/100))
+
+	// The size counts the last writes only when the backend has committed them.
+	s.Eventually("the database has its size", func(ctx context.Context) error {
+		status, err := m1.Status(ctx)
+		if err == nil && status.DbSizeInUse <= quota*90/100 {
+			err = fmt.Errorf("only %d bytes are in use", status.DbSizeInUse)
+		}
+		return err
+	})
 	return m1
 }
 
