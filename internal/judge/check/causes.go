@@ -13,7 +13,7 @@ import (
 )
 
 // Causes is about why a cluster is slow, stalls or loses its leader. Package cause finds them in
-// metrics and probes, and package explain in logs.
+// metrics and probes, and package logs in what members log.
 const Causes Subject = "Causes of slowness"
 
 // The entries on causes.

@@ -36,6 +36,7 @@ func TestStepsAreForAllMembers(t *testing.T) {
 		"one of three":         {dead: 1, voters: voters("1 2 3"), replace: 1, recover: 1},
 		"one of unknown many":  {dead: 1, replace: 1, recover: 1},
 		"the only one":         {dead: 1, voters: voters("1"), recover: 1},
+		"a replay has begun":   {dead: 1, voters: voters("1 2 3") + voters("1"), replace: 1, recover: 1},
 		"two of three":         {dead: 2, voters: voters("1 2 3"), recover: 1},
 		"three, however many":  {dead: 3, recover: 1},
 		"a list that is short": {dead: 1, voters: line(0, "info", "aa switched to configuration voters=(1", ""), replace: 1, recover: 1},

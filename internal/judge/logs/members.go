@@ -26,7 +26,7 @@ const someMember = "a member"
 type member struct {
 	id, name, version string // empty until a line has them
 	clusterID         string
-	voters            int     // in its last configuration; 0 if it has logged none
+	voters            int     // the most in any configuration; 0 if it has logged none
 	source, file      string  // source is in the prefix of its lines
 	same              *member // set if it has turned out to be an earlier one, as with rotated logs
 	label             string  // set when all logs have been read

@@ -101,15 +101,15 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	p.Topology = topologyOf(view)
 
 	trends := trendsOf(points)
+	evidence := view.Evidence(now)
 	for i := range v.Members {
 		m := &v.Members[i]
-		row := memberRowOf(m, view)
+		row := memberRowOf(m, view, evidence.Digests[m.ID])
 		row.Trend = trends[m.ID]
 		p.Members = append(p.Members, row)
 	}
 	slices.SortFunc(p.Members, func(a, b memberRow) int { return strings.Compare(a.Name, b.Name) })
 
-	evidence := view.Evidence(now)
 	p.APIServers = diagnose.DescribeAPIServers(evidence.APIServers())
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
@@ -314,7 +314,7 @@ func certificateFact(view *fleet.View, now time.Time) fact {
 	return f
 }
 
-func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
+func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) memberRow {
 	r := memberRow{
 		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, view.Verdict.Leader, len(view.Verdict.List) > 0),
 		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
@@ -325,10 +325,8 @@ func memberRowOf(m *cluster.Member, view *fleet.View) memberRow {
 		return r
 	}
 	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), display.Seconds(m.Status.Took.Seconds())
-	for i := range view.Digests {
-		if bytes, known := view.Digests[i].Value(cluster.DigestResidentMemory).Get(); known && view.Digests[i].Member == m.Label {
-			r.Memory = display.Bytes(bytes)
-		}
+	if bytes, known := current.Value(cluster.DigestResidentMemory).Get(); known {
+		r.Memory = display.Bytes(bytes)
 	}
 
 	allocated, known := m.Status.DBSize.Get()

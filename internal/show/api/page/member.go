@@ -42,7 +42,7 @@ const shownCalls = 10
 
 func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage {
 	p := memberPage{
-		Cluster: view.Verdict.Cluster, ClusterPath: url.PathEscape(view.Verdict.Cluster), memberRow: memberRowOf(m, view),
+		Cluster: view.Verdict.Cluster, ClusterPath: url.PathEscape(view.Verdict.Cluster), memberRow: memberRowOf(m, view, view.Evidence(now).Digests[m.ID]),
 		Told: "etcd-monitor does not read this member's own metrics.",
 	}
 	its := slices.DeleteFunc(slices.Clone(view.Health.Findings), func(f check.Finding) bool { return f.Member != m.Label })
