@@ -51,11 +51,6 @@ func TestPage(t *testing.T) {
 	b.picture("status-page", screen) // its name in links from elsewhere
 
 	follower := e.Member((leaderOf(t, e) + 1) % 3)
-	etcdtest.OK(t, follower.Freeze())
-	t.Logf("frozen: said after %v", b.await(".says", "no answer"))
-	etcdtest.OK(t, follower.Thaw())
-	b.await(".summary", "There is a quorum, and every member answers.")
-
 	etcdtest.OK(t, e.Isolate(follower.Index(), etcdtest.Cut))
 	b.await(".reasons", "appears to be cut off from its peers")
 	b.accessible("a partition")
@@ -81,6 +76,15 @@ func TestPage(t *testing.T) {
 	etcdtest.OK(t, second.Launch())
 	etcdtest.OK(t, leader.Restart(t.Context()))
 	b.await(".summary", "There is a quorum, and every member answers.")
+
+	// A member that stands still for four seconds leaves the cluster degraded for minutes, and a busy
+	// machine may take that long to show it. So nothing below waits for a healthy cluster.
+	follower = e.Member((leaderOf(t, e) + 1) % 3)
+	etcdtest.OK(t, follower.Freeze())
+	t.Logf("frozen: said after %v", b.await(".says", "no answer"))
+	letPass(t, 3*time.Second)
+	etcdtest.OK(t, follower.Thaw())
+	b.await("#m-"+follower.Name(), "serving")
 
 	etcdtest.OK(t, e.RaiseNoSpace(t.Context()))
 	b.await(".summary", "the cluster rejects writes")
