@@ -12,7 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // accessTimeout limits each call of checkAccess.
@@ -55,5 +55,5 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error 
 	prefix := strings.TrimRight(d.c.KeyPrefix, "/") + "/"
 	return fmt.Errorf("permission denied: %s may not %s keys below %q, so nothing was written; choose another --key-prefix, or as root, "+
 		"grant it to one of the user's roles: etcdctl role grant-permission ROLE --prefix=true readwrite %s",
-		user, strings.Join(missing, " and "), prefix, config.ShellQuote(prefix))
+		user, strings.Join(missing, " and "), prefix, display.ShellQuote(prefix))
 }

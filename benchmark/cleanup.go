@@ -12,8 +12,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // maxDeleted is how many keys one request deletes. It blocks all other requests,
@@ -41,7 +41,7 @@ func (d *driver) clean(ctx context.Context, k keyspace, limit time.Duration) err
 	}
 
 	if err != nil {
-		return fmt.Errorf("keys may be left below %q (etcdctl del --prefix %s): %w", k.prefix, config.ShellQuote(k.prefix), err)
+		return fmt.Errorf("keys may be left below %q (etcdctl del --prefix %s): %w", k.prefix, display.ShellQuote(k.prefix), err)
 	}
 	return nil
 }

@@ -92,14 +92,14 @@ func (r *renderAll) checkCommand(c *config.File) string {
 	if known := c.Alertmanagers(); len(known) > 0 {
 		alertmanager = config.Masked(known[0])
 	}
-	words := []string{"etcd-monitor check prometheus http://localhost:9090", "--alertmanager.url=" + config.ShellQuote(alertmanager)}
+	words := []string{"etcd-monitor check prometheus http://localhost:9090", "--alertmanager.url=" + display.ShellQuote(alertmanager)}
 
 	if r.settings.file != "" {
-		words = append(words, "--config.file="+config.ShellQuote(r.settings.file))
+		words = append(words, "--config.file="+display.ShellQuote(r.settings.file))
 	}
 	for _, f := range r.settings.flags {
 		if f.Given && strings.HasPrefix(f.Key, "prometheus.") {
-			words = append(words, "--"+f.Name+"="+config.ShellQuote(f.Text))
+			words = append(words, "--"+f.Name+"="+display.ShellQuote(f.Text))
 		}
 	}
 	return strings.Join(words, " ")

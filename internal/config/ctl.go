@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
 
 // Ctl returns the start of a command line of `etcd-monitor ctl` that reaches the cluster without
 // a configuration file, quoted for a shell. It never contains the password.
@@ -14,7 +18,7 @@ func (c Cluster) Ctl() string {
 		{name: "user", value: c.Auth.Username},
 	} {
 		if f.value != "" {
-			words = append(words, "--"+f.name+"="+ShellQuote(f.value))
+			words = append(words, "--"+f.name+"="+display.ShellQuote(f.value))
 		}
 	}
 	if c.TLS.InsecureSkipVerify {

@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 // userinfo matches everything before the last @ of a URL or of user:password@host. The last
@@ -24,21 +22,6 @@ func Masked(s string) string {
 		}
 	}
 	return s
-}
-
-// ShellQuote quotes a string for a shell. Names and URLs in printed commands are
-// untrusted input from members.
-func ShellQuote(s string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:,@%+=", r)
-	}
-	if s != "" && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
-		return s
-	}
-	if textfile.Visible(s) != s {
-		return "$'" + textfile.Visible(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(s)) + "'"
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // Quote formats a value for an error: masked, in one line, and truncated if it is long. All

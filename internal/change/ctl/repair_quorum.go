@@ -128,7 +128,7 @@ func (q *repairQuorum) command(ctl string) string {
 	words := []string{ctl, "repair quorum"}
 	add := func(flag string, values ...string) {
 		for _, value := range values {
-			words = append(words, flag+"="+config.ShellQuote(value))
+			words = append(words, flag+"="+display.ShellQuote(value))
 		}
 	}
 

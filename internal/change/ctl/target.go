@@ -15,6 +15,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"golang.org/x/term"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
@@ -246,7 +247,7 @@ func (t *target) command(c config.Cluster) string {
 		{name: "user", value: c.Auth.Username, needed: bare || t.user != ""},
 	} {
 		if f.needed && f.value != "" {
-			words = append(words, "--"+f.name+"="+config.ShellQuote(f.value))
+			words = append(words, "--"+f.name+"="+display.ShellQuote(f.value))
 		}
 	}
 	return strings.Join(words, " ")

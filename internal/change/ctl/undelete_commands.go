@@ -7,9 +7,9 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // command returns a command line for the same cluster and the same keys, quoted for a shell. The backup, the
@@ -20,12 +20,12 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 		text   string
 		needed bool
 	}{
-		{text: "--from=" + config.ShellQuote(from), needed: from != ""},
+		{text: "--from=" + display.ShellQuote(from), needed: from != ""},
 		{text: fmt.Sprintf("--rev=%d", revision), needed: revision != 0},
 		{text: "--deletion=" + deletion.String(), needed: !deletion.IsZero()},
 		{text: "--without-lease", needed: u.request.WithoutLease},
 		{text: "--force", needed: u.request.Force},
-		{text: "--work-dir=" + config.ShellQuote(u.work), needed: u.work != ""},
+		{text: "--work-dir=" + display.ShellQuote(u.work), needed: u.work != ""},
 		{text: fmt.Sprintf("--min-free=%d", max(u.minFree, 0)), needed: u.minFree != 0},
 	} {
 		if f.needed {

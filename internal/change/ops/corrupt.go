@@ -10,8 +10,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // A majority of hashes decides which data are right. The member that the alarm CORRUPT names is
@@ -231,7 +231,7 @@ func (f *Facts) suspect(s sides) error {
 // replacement returns the command that replaces a member by one with its name and addresses.
 func (f *Facts) replacement(m *cluster.Member) string {
 	l := cluster.Listed(f.List, m.ID)
-	return f.command("replace", reference(m), config.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
+	return f.command("replace", reference(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
 }
 
 // checkDispensable returns an error if the data of the members differ, and this one is not known to be

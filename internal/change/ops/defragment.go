@@ -127,7 +127,7 @@ func (f *Facts) failedVoterAdvice() (advice []string) {
 		failed := !m.Started || cluster.IsFalse(m.Up) && !m.Unreached
 		if !m.Learner && failed && f.checkRemovable(m.ID) == nil {
 			advice = append(advice, fmt.Sprintf("Start %s, and repeat this command. If it is lost for good, remove it first: %s.",
-				m.Label, f.quoted("member remove", config.ShellQuote(reference(m)))))
+				m.Label, f.quoted("member remove", display.ShellQuote(reference(m)))))
 		}
 	}
 	return advice

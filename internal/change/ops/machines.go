@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 const (
@@ -73,7 +73,7 @@ func ForceNewCluster(text string, commands []string) (step ManualStep, unforce [
 // MoveAway returns the command that empties a data directory. The old data get a new directory each
 // time, so that a second attempt neither fails nor replaces those of the first.
 func MoveAway(dataDir string) string {
-	data, old := config.ShellQuote(dataDir+"/member"), config.ShellQuote(dataDir+".old.XXXX")
+	data, old := display.ShellQuote(dataDir+"/member"), display.ShellQuote(dataDir+".old.XXXX")
 	return fmt.Sprintf(`[ ! -e %s ] || mv %s "$(mktemp -d %s)"`, data, data, old)
 }
 

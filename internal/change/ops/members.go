@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // checkRemovable returns an error if a member must not be removed, because too few of
@@ -187,7 +187,7 @@ func (a AddToCluster) Plan(f Facts) Plan {
 	f.planCorruptAlarm(&p, 0)
 	a.add(&p, &f, 0)
 	if !a.Promote {
-		p.advise("Once it runs and has caught up, promote it: " + f.ctl() + " member promote " + config.ShellQuote(a.Member))
+		p.advise("Once it runs and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
 	return p
 }
@@ -248,7 +248,7 @@ func (a AddToCluster) add(p *Plan, f *Facts, gone cluster.ID) {
 	s := p.step(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
 	s.Member, s.PeerURLs = a.Member, a.PeerURLs
 	p.advise(fmt.Sprintf("Then start %s with an empty data directory and, beside its usual flags: --name=%s --initial-advertise-peer-urls=%s --initial-cluster-state=existing --initial-cluster=%s",
-		a.Member, config.ShellQuote(a.Member), config.ShellQuote(strings.Join(a.PeerURLs, ",")), config.ShellQuote(strings.Join(initial, ","))))
+		a.Member, display.ShellQuote(a.Member), display.ShellQuote(strings.Join(a.PeerURLs, ",")), display.ShellQuote(strings.Join(initial, ","))))
 
 	if a.Promote {
 		p.step(AwaitMember, nil, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member

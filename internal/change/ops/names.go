@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // ctl returns how a printed command of ctl begins. Endpoints, if any, replace the user's.
@@ -17,7 +17,7 @@ func (f *Facts) ctl(endpoints ...string) string {
 	case f.Ctl != nil:
 		return f.Ctl(endpoints)
 	case len(endpoints) > 0:
-		return "etcd-monitor ctl --endpoints=" + config.ShellQuote(cluster.SafeEndpoint(strings.Join(endpoints, ",")))
+		return "etcd-monitor ctl --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(strings.Join(endpoints, ",")))
 	}
 	return "etcd-monitor ctl"
 }
@@ -31,13 +31,13 @@ func (f *Facts) quoted(words ...string) string {
 // is passed on.
 func (f *Facts) command(verb, member string, more ...string) string {
 	if f.Trust != "" && f.dataDiffer() && verb != "promote" && verb != "update" {
-		more = append(slices.Clone(more), "--trust="+config.ShellQuote(f.Trust))
+		more = append(slices.Clone(more), "--trust="+display.ShellQuote(f.Trust))
 	}
-	return f.quoted(append([]string{"member", verb, config.ShellQuote(member)}, more...)...)
+	return f.quoted(append([]string{"member", verb, display.ShellQuote(member)}, more...)...)
 }
 
 func peerURLsFlag(urls []string) string {
-	return "--peer-urls=" + config.ShellQuote(strings.Join(urls, ","))
+	return "--peer-urls=" + display.ShellQuote(strings.Join(urls, ","))
 }
 
 // reference returns how commands name a member: its label, or its ID if it has never

@@ -10,7 +10,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
@@ -226,7 +225,7 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	case cause == space.SmallQuota:
 		return survey.RaiseQuota(d).String()
 	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d).String() + " Or remove it instead: " + f.quoted("member remove", config.ShellQuote(reference(d.Member))) + "."
+		return space.ShrinkLearner(d).String() + " Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -59,7 +59,7 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 	}
 
 	// The copy is complete before the old data moves, because the source may lie within it.
-	from, dir, member, copied := config.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
+	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
 	chain := []string{
 		"rm -rf " + copied,
 		"cp -a -L " + from + " " + copied,
@@ -82,4 +82,4 @@ func (p *planner) keepCopy() string {
 }
 
 // at returns a path in or beside the data directory, quoted for a shell.
-func (p *planner) at(suffix string) string { return config.ShellQuote(p.DataDir + suffix) }
+func (p *planner) at(suffix string) string { return display.ShellQuote(p.DataDir + suffix) }

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -212,7 +212,7 @@ func (p *planner) compare() {
 func (p *planner) offerChoices() {
 	for _, s := range p.Sources {
 		if s.method != unusable {
-			p.Choices = append(p.Choices, p.Command+" --use="+config.ShellQuote(p.choice(s)))
+			p.Choices = append(p.Choices, p.Command+" --use="+display.ShellQuote(p.choice(s)))
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -116,7 +116,7 @@ func (p *planner) fromSurvivor() {
 	default:
 		self.Name = cmp.Or(self.Name, s.Member)
 		p.restoreNewCluster(self, check)
-		member = config.ShellQuote(self.Name) // A restore changes the ID.
+		member = display.ShellQuote(self.Name) // A restore changes the ID.
 	}
 
 	p.updatePeerURLs(ctl, member, self)
@@ -199,8 +199,8 @@ func (p *planner) addOthers(ctl string, members []backup.Member) {
 	for _, m := range members {
 		p.step("Add "+cluster.SafeLabel(m.Name)+" again. While the command waits, start the member on its old machine or a new one, "+
 			"with the flags that the command prints.",
-			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, config.ShellQuote(m.Name), peerURLs(m)))
+			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
 	}
 }
 
-func peerURLs(m backup.Member) string { return config.ShellQuote(strings.Join(m.PeerURLs, ",")) }
+func peerURLs(m backup.Member) string { return display.ShellQuote(strings.Join(m.PeerURLs, ",")) }

@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -120,7 +121,7 @@ func (a action) command(c *Case, member cluster.ID) string {
 		text += " " + member.String()
 	}
 	if leader := c.View.Endpoints[v.Leader.Leader]; a.subcommand == "move-leader" && leader != "" {
-		text += " --endpoints=" + config.ShellQuote(cluster.SafeEndpoint(leader))
+		text += " --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(leader))
 	}
 	return text
 }

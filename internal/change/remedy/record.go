@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Record is what a cluster keeps about operations, as this process has last read it. The zero
@@ -88,7 +88,7 @@ func leftBehind(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs(
 
 // flags returns the flags with which a command finds the cluster.
 func (s *Settings) flags(cluster string) string {
-	return "--config.file=" + config.ShellQuote(s.File) + " --cluster=" + config.ShellQuote(cluster)
+	return "--config.file=" + display.ShellQuote(s.File) + " --cluster=" + display.ShellQuote(cluster)
 }
 
 func (s *Settings) unlockCommand(cluster string) string {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // ByKey chooses one key, or those with a prefix. A deletion is one revision.
@@ -19,7 +19,7 @@ type ByKey struct {
 
 // Arguments implements Chooser.
 func (b ByKey) Arguments() string {
-	text := config.ShellQuote(b.Key)
+	text := display.ShellQuote(b.Key)
 	if strings.HasPrefix(b.Key, "-") {
 		text = "-- " + text
 	}

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // stagePause is how long the watches of the API server and of the controllers get to deliver a stage.
@@ -35,7 +35,7 @@ func (b ByObject) Arguments() string {
 	var words []string
 	for _, f := range [][2]string{{"etcd-prefix", b.Prefix}, {"namespace", b.Namespace}, {"resource", b.Resource}, {"name", b.Name}} {
 		if f[1] != "" {
-			words = append(words, "--"+f[0]+"="+config.ShellQuote(f[1]))
+			words = append(words, "--"+f[0]+"="+display.ShellQuote(f[1]))
 		}
 	}
 	return strings.Join(words, " ")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // bringsBack reports whether one of the chosen keys is missing in the cluster.
@@ -50,7 +49,7 @@ func whereIs(r Request, k Key, old Version) string {
 	for _, v := range slices.Backward(k.Versions) {
 		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {
 			return fmt.Sprintf("Until the next compaction, this prints the old value: %s get --rev=%d -- %s",
-				r.Ctl, end, config.ShellQuote(k.Name))
+				r.Ctl, end, display.ShellQuote(k.Name))
 		}
 		end = v.Revision - 1
 	}

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // errNoLog is returned for a directory without a log, or with an empty one.
@@ -116,7 +116,7 @@ func memberDirectory(dir string) (string, error) {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	onlyDatabase := func(name string) error {
-		file := config.ShellQuote(filepath.Join(dir, name))
+		file := display.ShellQuote(filepath.Join(dir, name))
 		return fmt.Errorf("%w. To restore a database alone, use --snapshot=%s", errNoLog, file)
 	}
 

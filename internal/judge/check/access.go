@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Access is about the permissions of our own user.
@@ -58,7 +57,7 @@ func findMissingPermissions(s *search) {
 
 // user returns our user for a command, or the one that the manual suggests.
 func (s *Situation) user() string {
-	return config.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
+	return display.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
 }
 
 func logIn(s *Situation, _ Finding) []display.Step {

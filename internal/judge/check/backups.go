@@ -74,7 +74,7 @@ func moveRecords(s *Situation, _ Finding) []display.Step {
 	step := display.Do("Move the records that endanger the backups:")
 	for _, h := range b.Hazards {
 		for _, file := range h.Backups {
-			check := "snapshot check " + config.ShellQuote(file)
+			check := "snapshot check " + display.ShellQuote(file)
 			command := "etcd-monitor ctl " + check
 			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
 				command = s.ctl(check)

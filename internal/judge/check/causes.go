@@ -8,7 +8,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 )
 
@@ -134,7 +133,7 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	for _, address := range urls {
 		// The name comes from the cluster, so it must not be taken for an option.
 		if u, err := url.Parse(address); err == nil && u.Port() != "" {
-			step.Commands = append(step.Commands, "ping -c 10 -- "+config.ShellQuote(cluster.SafeEndpoint(u.Hostname())))
+			step.Commands = append(step.Commands, "ping -c 10 -- "+display.ShellQuote(cluster.SafeEndpoint(u.Hostname())))
 		}
 	}
 	if len(step.Commands) == 0 {

@@ -189,7 +189,7 @@ func renew(s *Situation, f Finding) []display.Step {
 	c := slices.MinFunc(s.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	if c.File != "" {
 		return do("Renew the certificate. The new one is used from the next handshake on:",
-			"openssl x509 -noout -subject -issuer -dates -in "+config.ShellQuote(c.File))
+			"openssl x509 -noout -subject -issuer -dates -in "+display.ShellQuote(c.File))
 	}
 	return do("Renew the certificate in the way in which it was issued. Peers may use another one. This shows the one that expires first:",
 		showCertificate(c.Endpoint))
@@ -221,7 +221,7 @@ func mendHandshakes(s *Situation) (steps []display.Step) {
 		default:
 			steps = append(steps, display.Do("The members reject our client certificate. It must be valid, allow client authentication, and be "+
 				"signed by a CA in the file that etcd's --trusted-ca-file names. If other CAs are between the two, append their certificates to ours:",
-				"openssl x509 -noout -subject -issuer -dates -ext extendedKeyUsage -in "+config.ShellQuote(own)))
+				"openssl x509 -noout -subject -issuer -dates -ext extendedKeyUsage -in "+display.ShellQuote(own)))
 		}
 	}
 	return steps
@@ -233,6 +233,6 @@ func showCertificate(endpoint string) string {
 	if _, after, ok := strings.Cut(host, "://"); ok {
 		host = after
 	}
-	return "openssl s_client -connect " + config.ShellQuote(host) + " </dev/null 2>/dev/null | " +
+	return "openssl s_client -connect " + display.ShellQuote(host) + " </dev/null 2>/dev/null | " +
 		"openssl x509 -noout -subject -issuer -dates -ext subjectAltName"
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // LostData is about members that cannot run with the data that they have.
@@ -140,5 +139,5 @@ func (s *Situation) nameOf(label string) string {
 	if m := s.member(label); m != nil {
 		name = cluster.Listed(s.Verdict.List, m.ID).Name
 	}
-	return config.ShellQuote(cmp.Or(name, "NAME"))
+	return display.ShellQuote(cmp.Or(name, "NAME"))
 }

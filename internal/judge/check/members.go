@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Members is about whether each member does its part.
@@ -195,7 +194,7 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	}
 
 	critical := func(f Finding) bool { return f.Severity == cluster.Critical && !f.Remark }
-	promote := s.ctl("member promote " + config.ShellQuote(m.ID.String()))
+	promote := s.ctl("member promote " + display.ShellQuote(m.ID.String()))
 	switch lag, known := m.Lag.Get(); {
 	case slices.ContainsFunc(s.findings, critical):
 		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")

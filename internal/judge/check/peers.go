@@ -9,7 +9,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Peers is about the addresses of the members, and the network between them.
@@ -195,5 +194,5 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 
 func updatePeerURL(s *Situation, f Finding) []display.Step {
 	return do("Let it listen at an address that the others can reach (--listen-peer-urls), then put that into the member list:",
-		s.ctl("member update "+config.ShellQuote(f.Member)+" --peer-urls=URL"))
+		s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
 }

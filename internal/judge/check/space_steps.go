@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
@@ -102,16 +101,16 @@ func servingVoters(s *Situation) []cluster.ID {
 // etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
 // The user's endpoints would not do: they may lead to a learner, or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
-	variables := "ETCDCTL_ENDPOINTS=" + config.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
+	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
 
 	// The login for monitoring usually lacks the role root, which these commands need.
 	o := s.Config.Operations
 	if o.Enabled && o.CertFile != "" {
-		variables += " ETCDCTL_CERT=" + config.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + config.ShellQuote(o.KeyFile)
+		variables += " ETCDCTL_CERT=" + display.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + display.ShellQuote(o.KeyFile)
 	}
 	switch {
 	case o.Enabled && o.Username != "":
-		variables += " ETCDCTL_USER=" + config.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + config.ShellQuote(o.PasswordFile) + `)"`
+		variables += " ETCDCTL_USER=" + display.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(o.PasswordFile) + `)"`
 	case o.Enabled && s.Config.Auth.Username != "":
 		variables += " ETCDCTL_USER=" // It would override the name in the certificate.
 	}

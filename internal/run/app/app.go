@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -275,7 +276,7 @@ func (a *App) defaultCluster() string {
 // there is one, because that may have a login for operations.
 func (a *App) ctl(name string) string {
 	if a.opts.Path != "" {
-		return "etcd-monitor ctl --config.file=" + config.ShellQuote(a.opts.Path) + " --cluster=" + config.ShellQuote(name)
+		return "etcd-monitor ctl --config.file=" + display.ShellQuote(a.opts.Path) + " --cluster=" + display.ShellQuote(name)
 	}
 	for _, c := range a.fleet.Configs() {
 		if c.Name == name {

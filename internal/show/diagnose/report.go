@@ -157,12 +157,12 @@ func environment(c config.Cluster) []string {
 	for i, e := range c.Endpoints {
 		endpoints[i] = cluster.SafeEndpoint(e)
 	}
-	set := []string{"export ETCDCTL_ENDPOINTS=" + config.ShellQuote(strings.Join(endpoints, ","))}
+	set := []string{"export ETCDCTL_ENDPOINTS=" + display.ShellQuote(strings.Join(endpoints, ","))}
 	for _, v := range []struct{ name, value string }{
 		{"CACERT", c.TLS.CAFile}, {"CERT", c.TLS.CertFile}, {"KEY", c.TLS.KeyFile}, {"USER", c.Auth.Username},
 	} {
 		if v.value != "" {
-			set = append(set, "export ETCDCTL_"+v.name+"="+config.ShellQuote(v.value))
+			set = append(set, "export ETCDCTL_"+v.name+"="+display.ShellQuote(v.value))
 		}
 	}
 	if c.TLS.InsecureSkipVerify {

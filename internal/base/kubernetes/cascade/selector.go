@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Selector has the flags that select objects. An empty field selects all.
@@ -44,7 +44,7 @@ func flagsFor(n kubernetes.Name) string {
 
 // quoted returns the parts of a name for a shell. Those of RBAC objects can have any character but a slash.
 func quoted(n kubernetes.Name) (resource, namespace, name string) {
-	return config.ShellQuote(n.Resource.String()), config.ShellQuote(n.Namespace), config.ShellQuote(n.Name)
+	return display.ShellQuote(n.Resource.String()), display.ShellQuote(n.Namespace), display.ShellQuote(n.Name)
 }
 
 // shortNames has those short names of kubectl that a deletion is likely to have been typed with.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -57,7 +57,7 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
 		steps = append(steps, ops.ManualStep{
 			Text:     "Copy the database out of the data directory, which a later step moves away.",
-			Commands: []string{"cp " + config.ShellQuote(r.File) + " " + config.ShellQuote(outside)},
+			Commands: []string{"cp " + display.ShellQuote(r.File) + " " + display.ShellQuote(outside)},
 		})
 		r.File = outside
 	}
@@ -97,12 +97,12 @@ func (r Restore) Replacing(m backup.Member) []string {
 // mount point, or the backup itself.
 func (r Restore) staged(m backup.Member, makeRoom ...string) []string {
 	stage := r.DataDir + "/member.restoring"
-	dir, quoted := config.ShellQuote(r.DataDir), config.ShellQuote(stage)
+	dir, quoted := display.ShellQuote(r.DataDir), display.ShellQuote(stage)
 
 	chain := slices.Concat(
 		[]string{r.command(m, stage), "chown -R --reference=" + dir + " " + quoted},
 		makeRoom,
-		[]string{"mv " + config.ShellQuote(stage+"/member") + " " + dir, "rmdir " + quoted},
+		[]string{"mv " + display.ShellQuote(stage+"/member") + " " + dir, "rmdir " + quoted},
 	)
 	return []string{"rm -rf " + quoted, strings.Join(chain, " && ")}
 }
@@ -154,7 +154,7 @@ func (r Restore) command(m backup.Member, dir string) string {
 	}
 
 	for i, arg := range args {
-		args[i] = config.ShellQuote(arg)
+		args[i] = display.ShellQuote(arg)
 	}
 	return strings.Join(args, " ")
 }
@@ -174,12 +174,12 @@ func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpa
 		words := []string{unpackers[l.Form]}
 		switch {
 		case i == 0:
-			words = append(words, config.ShellQuote(file))
+			words = append(words, display.ShellQuote(file))
 		case l.Form == "tar":
 			words = append(words, "-")
 		}
 		if l.Path != "" {
-			words = append(words, config.ShellQuote(l.Path))
+			words = append(words, display.ShellQuote(l.Path))
 		}
 		steps = append(steps, strings.Join(words, " "))
 	}
@@ -188,5 +188,5 @@ func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpa
 	if backup.ToolOf(ctx, file) != "" {                                                   // it would count one more backup, and remove another
 		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
 	}
-	return strings.Join(steps, " | ") + " > " + config.ShellQuote(unpacked), unpacked
+	return strings.Join(steps, " | ") + " > " + display.ShellQuote(unpacked), unpacked
 }
