@@ -29,6 +29,8 @@ etcd:
   discover_members: true
   # Read the members' own metrics. Set it to false if the members cannot serve any.
   member_metrics: true
+  # What starts the members, for the commands in printed steps: see docs/platforms.md.
+  #platform: kubeadm
   # The value of etcd's --quota-backend-bytes. It is used only if the members do not
   # report their quota. 0 means unknown.
   db_quota_bytes: 0

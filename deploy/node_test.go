@@ -76,6 +76,7 @@ func TestNode(t *testing.T) {
 		}
 	})
 	t.Run("the printed commands restore a backup", k.restores)
+	t.Run("diagnose says why etcd does not start", k.diagnoses)
 }
 
 // restores loses the data of etcd, and runs what ctl snapshot restore prints for kubeadm.
@@ -97,17 +98,11 @@ func (k *controlPlane) restores(t *testing.T) {
 	there(monitor + " ctl" + login + " snapshot save backup.db")
 	k.kubectl(t, "create", "configmap", "after")
 	there("rm /var/lib/etcd/member/snap/db")
-	var script []string
-	for step := range strings.SplitSeq(there(monitor+" ctl snapshot restore backup.db"), "\n\n") {
-		if _, own, both := strings.Cut(step, "# With kubeadm, instead:\n"); both {
-			step = own
-		}
-		script = append(script, step)
-	}
+	script := there(monitor + " ctl --local snapshot restore backup.db")
 	etcdtest.OK(t, buildtest.Compile(t.Context(), "go.etcd.io/etcd/etcdutl/v3", k.file("etcdutl")))
 	// All that crictl is asked here is whether etcd runs.
 	there("mv " + k.file("etcdutl") + " . && printf '#!/bin/sh\npgrep -x etcd' >crictl && chmod +x crictl")
-	there("PATH=/srv:$PATH\n" + strings.ReplaceAll(strings.Join(script, "\n"), "/root", "/srv"))
+	there("PATH=/srv:$PATH\n" + strings.ReplaceAll(script, "/root", "/srv"))
 	etcdtest.Eventually(t, 3*startLimit, "the API server has the data of the backup", func() bool {
 		list, err := k.run(t, "", "kubectl", "get", "configmaps", "--output=name")
 		return err == nil && strings.Contains(list, "configmap/before\n") && !strings.Contains(list, "configmap/after\n")

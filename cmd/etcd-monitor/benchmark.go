@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -38,6 +39,7 @@ type benchmarkFlags struct {
 func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	sections := append([]string{"etcd", "benchmark"}, labelKeys...)
 	f := &benchmarkFlags{settings: addSettings(cmd, sections...), overrides: addOverrides(cmd)}
+	f.settings.addLocal(cmd)
 	cmd.Flag("cluster", "Name of the cluster to use. Required if the configuration has several.").NoEnvar().StringVar(&f.cluster)
 	cli.SetFlag(cmd, &f.engine, "engine", benchmark.EngineAuto, "Client implementation: h2 is a lightweight client, grpc uses grpc-go. auto uses h2 after checking that it works with the server.",
 		cli.OneOf(benchmark.Engines()...)).NoEnvar()
@@ -97,6 +99,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	f.settings.Warn(stderr,
 		cli.NoEffect{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
 		cli.NoEffect{When: true, Flags: "member-metrics", Why: "a benchmark always tries to read the members' own metrics"},
+		cli.NoEffect{When: true, Flags: "platform", Why: "a benchmark prints no steps"},
 	)
 
 	file, err := f.settings.use(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)
@@ -143,6 +146,11 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		report, err = benchmark.Run(ctx, c)
 	}
 	bar.clear()
+	if err != nil && ctx.Err() == nil {
+		if hint := cli.LocalHint(ctx, file); hint != "" {
+			err = fmt.Errorf("%w. %s", err, strings.TrimSuffix(hint, "."))
+		}
+	}
 
 	report.Cluster, report.Type = c.Cluster.Name, c.Type // not set if nothing was measured
 	return f.finish(ctx, report, gateway, err, stdout, stderr)

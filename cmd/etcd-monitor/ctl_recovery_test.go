@@ -200,7 +200,6 @@ type step struct {
 func steps(printed string) []step {
 	var all []step
 	for _, part := range regexp.MustCompile(`(?m)^# \d+\. `).Split(printed, -1)[1:] {
-		part, _, _ = strings.Cut(part, "# With kubeadm, instead:")
 		lines := strings.Split(strings.TrimSpace(part), "\n")
 		all = append(all, step{lines[0], lines[1:]})
 	}

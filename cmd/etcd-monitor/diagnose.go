@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -54,6 +57,7 @@ type diagnoseFlags struct {
 
 func addDiagnose(a *kingpin.Application) verb {
 	cmd := a.Command("diagnose", "Observe clusters for a few seconds, then print what is wrong and what to do next. "+
+		"Unless an endpoint is named, it finds the etcd on this host, and says why that does not start. "+
 		"This does not write to etcd. Exit codes: 0 healthy, 1 diagnosis failed, 2 invalid flags, 3 degraded, 4 unhealthy, 5 unknown. "+
 		"With several clusters, the worst one counts.")
 	f := &diagnoseFlags{settings: addSettings(cmd, "etcd", "monitoring.thresholds")}
@@ -74,30 +78,24 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return err
 	}
 
+	file, hosts := f.settings.lookAtHost(ctx, file)
 	logged, err := f.readLogs(ctx, file, stderr)
 	if err != nil {
 		return err
 	}
 
 	// The members' metrics are read three times, the last time well before the end.
-	monitor, err := startFleet(file, f.cluster, f.duration*2/5)
+	monitor, err := startFleet(file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
 		return err
 	}
 	defer monitor.Stop()
 	monitor.AwaitTurns(ctx)
 
-	var failures map[string]string
-	if f.hash {
-		failures = compareData(ctx, monitor)
+	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logged: logged, hosts: hosts})
+	if err != nil {
+		return err
 	}
-	if !background.Sleep(ctx, f.duration) {
-		return cli.Interrupted(ctx, errors.New("interrupted"))
-	}
-
-	last, cancel := context.WithTimeout(ctx, 9*time.Second) // it takes up to five to confirm a lost quorum
-	defer cancel()
-	reports := reportsOf(monitor, monitor.Views(last), failures, f.settings, logged)
 
 	colours := f.format == "text" && colourful(stdout)
 	if colours {
@@ -107,6 +105,43 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return fmt.Errorf("standard output: %w", err)
 	}
 	return healthError(reports)
+}
+
+// These bound the last round of requests.
+const (
+	// lastRound has the five seconds that it can take to confirm a lost quorum.
+	lastRound = 9 * time.Second
+	// onlyStoppedMembers is for when nobody is there to ask. A program that has their port may never answer.
+	onlyStoppedMembers = 300 * time.Millisecond
+)
+
+// observe watches the clusters for the duration. If nothing runs on this host, one round of requests is enough.
+func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Report, error) {
+	round := func(limit time.Duration) []diagnose.Report {
+		last, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return r.reports(ctx, r.monitor.Views(last))
+	}
+
+	idle, limit := r.hosts != nil && !f.hash, onlyStoppedMembers
+	for _, c := range r.monitor.Configs() {
+		if idle = idle && r.hosts[c.Name].nothingRuns(); len(c.Endpoints) > 1 {
+			limit = lastRound
+		}
+	}
+	if idle {
+		if reports := round(limit); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
+			return reports, nil
+		}
+	}
+
+	if f.hash {
+		r.failures = compareData(ctx, r.monitor)
+	}
+	if !background.Sleep(ctx, f.duration) {
+		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
+	}
+	return round(lastRound), nil
 }
 
 // readLogs reads the logs of --log. That comes before the observation, so that bad input fails at once,
@@ -119,15 +154,14 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 		return check.Logs{}, cli.UsageError(fmt.Errorf("--log is for one cluster: %w", err))
 	}
 
-	report, err := readLogs(ctx, f.logs, stderr)
+	report, err := readLogs(ctx, logs.New(time.Now()), f.logs, stderr)
 	return report.Evidence, err
 }
 
 // ctl returns the start of a command line of ctl for the cluster. It names the configuration
 // file, which may have a login for operations, unless flags override the connection.
 func (s *settings) ctl(c config.Cluster) string {
-	overrides := func(k *cli.KeyFlag) bool { return k.Given && strings.HasPrefix(k.Key, "etcd.") }
-	if s.file == "" || slices.ContainsFunc(s.flags, overrides) {
+	if s.file == "" || s.overridesConnection() {
 		return c.Ctl()
 	}
 	return ctl.CommandLine(s.file, c)
@@ -173,7 +207,7 @@ func healthError(reports []diagnose.Report) error {
 // startFleet starts to monitor the configured clusters, or one of them, with short intervals, as
 // it is only for a short time. interval is that of the members' own metrics. The caller must
 // call Stop.
-func startFleet(file *config.File, only string, interval time.Duration) (*fleet.Fleet, error) {
+func startFleet(file *config.File, only string, interval time.Duration, hosts map[string]*onHost) (*fleet.Fleet, error) {
 	settings := app.SettingsOf(file, map[string]bool{"digest": true})
 	if only != "" {
 		c, err := cli.SelectCluster(settings.Clusters, only)
@@ -186,6 +220,11 @@ func startFleet(file *config.File, only string, interval time.Duration) (*fleet.
 	options := settings.Watch
 	options.MetricsInterval, options.HealthInterval = interval, interval
 	options.Probe, options.PeerPorts = fleet.Probe{Enabled: true, Samples: 30}, true
+	for _, h := range hosts {
+		if h.found && h.Members[0].Foreign { // The peer URLs in its member list may lead anywhere.
+			options.PeerPorts = false
+		}
+	}
 
 	log := slog.New(slog.DiscardHandler) // the reports contain everything
 	f := fleet.New(fleet.Options{Logger: log})
@@ -197,20 +236,44 @@ func startFleet(file *config.File, only string, interval time.Duration) (*fleet.
 	return f, nil
 }
 
-// reportsOf creates a report for each View. failures holds the errors of data comparisons, by
-// cluster; nil if the data was not compared.
-func reportsOf(f *fleet.Fleet, views []fleet.View, failures map[string]string, given *settings, logged check.Logs) []diagnose.Report {
+// reporter has what a report needs besides the View of its cluster.
+type reporter struct {
+	monitor  *fleet.Fleet
+	settings *settings
+	logged   check.Logs
+	hosts    map[string]*onHost // by cluster; nil if the host was not looked at
+	failures map[string]string  // of comparisons of the data, by cluster; nil if there was none
+}
+
+// reports creates a report for each View.
+func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Report {
 	configs := map[string]config.Cluster{}
-	for _, c := range f.Configs() {
-		configs[c.Name] = c
+	for _, c := range r.monitor.Configs() {
+		configs[c.Name] = host.Printable(c)
 	}
+
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
-		reports[i] = diagnose.New(diagnose.Input{
-			View: v, Config: configs[name], Ctl: given.ctl(configs[name]), Now: time.Now(), Compared: failures != nil, HashFailure: failures[name],
-			Logs: logged,
-		})
+		in := diagnose.Input{
+			View: v, Config: configs[name], Ctl: r.settings.ctl(configs[name]), Compared: r.failures != nil, HashFailure: r.failures[name], Logs: r.logged,
+		}
+
+		if h := r.hosts[name]; h != nil {
+			if len(r.logged.Members) > 0 { // The user has named the log.
+				h.read = h.Members
+			}
+			h.searchFurther(ctx, &v.Verdict)
+			if in.Host = h.Host; len(r.logged.Members) == 0 {
+				in.Logs = h.logs
+			}
+			if h.found {
+				in.Ctl = cmp.Or(h.ctl, in.Config.Ctl())
+			}
+		}
+
+		in.Now = time.Now()
+		reports[i] = diagnose.New(in)
 	}
 	return reports
 }

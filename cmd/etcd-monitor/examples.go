@@ -32,6 +32,7 @@ var examples = map[string]string{
 	"render alertmanager":   "etcd-monitor render alertmanager --config.file=monitor.yml --out=/etc/alertmanager",
 	"render templates":      "etcd-monitor render templates > etcd.tmpl",
 	"render runbook":        "etcd-monitor render runbook EtcdQuorumLost",
+	"render config":         "etcd-monitor render config --local > monitor.yml",
 	"diagnose":              "etcd-monitor diagnose --endpoints=localhost:2379",
 	"explain":               "journalctl -u etcd | etcd-monitor explain",
 	"top":                   "etcd-monitor top --endpoints=localhost:2379",

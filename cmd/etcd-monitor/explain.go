@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,7 +12,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"golang.org/x/term"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
@@ -21,8 +22,9 @@ import (
 
 // explainFlags are the flags and arguments of explain.
 type explainFlags struct {
-	files  []string
-	format string
+	files    []string
+	format   string
+	platform string
 }
 
 func addExplain(a *kingpin.Application) verb {
@@ -31,20 +33,15 @@ func addExplain(a *kingpin.Application) verb {
 		"Exit codes: 0 the log was read, 1 it cannot be read or has no line or error of etcd, 2 invalid flags.")
 	f := &explainFlags{}
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text, markdown or json.", cli.OneOf(explain.Formats...)).NoEnvar()
+	cli.SetFlag(cmd, &f.platform, "platform", "", "What starts the members, for the commands in printed steps. By default, the logs may show it.",
+		cli.OneOf(platform.Names()...))
 	cmd.Arg("file", "Logs of the members of one cluster, also compressed with gzip, zstd or bzip2. "+
-		"Without any, or for -, standard input is read.").StringsVar(&f.files)
+		"Without any, or for -, standard input is read. If that is a terminal, the log of the etcd on this host is.").StringsVar(&f.files)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 
 func (f *explainFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
-	if len(f.files) == 0 {
-		if term.IsTerminal(int(os.Stdin.Fd())) {
-			return cli.UsageError(errors.New("name a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"))
-		}
-		f.files = []string{"-"}
-	}
-
-	report, err := readLogs(ctx, f.files, stderr)
+	report, err := f.read(ctx, stderr)
 	if err != nil {
 		return err
 	}
@@ -55,8 +52,41 @@ func (f *explainFlags) run(ctx context.Context, stdout, stderr io.Writer) error 
 	return nil
 }
 
+func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report, error) {
+	analysis := logs.New(time.Now())
+	analysis.Site.Name = platform.Name(f.platform)
+	switch {
+	case len(f.files) > 0:
+		return readLogs(ctx, analysis, f.files, stderr)
+	case !term.IsTerminal(int(os.Stdin.Fd())):
+		return readLogs(ctx, analysis, []string{"-"}, stderr)
+	}
+
+	const otherwise = "Name a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
+	here := local.Look(ctx)
+	hosts := here.Clusters()
+	if len(hosts) == 0 {
+		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMember(here), otherwise))
+	}
+
+	m := hosts[0].Members[0]
+	if f.platform == "" {
+		analysis.Site = m.Site
+	}
+	report, err := logOf(ctx, analysis, local.Recent, hosts[0].Members...)
+	switch {
+	case err != nil && report.Summary == "":
+		return report, fmt.Errorf("the log of %s: %w. %s", m.Describe(), err, otherwise)
+	case err != nil:
+		fmt.Fprintf(stderr, "%sa part of the log of %s: %v\n", cli.WarningPrefix, m.Describe(), err)
+	}
+
+	fmt.Fprintf(stderr, "etcd-monitor: reading the log of %s on this host\n", m.Describe())
+	return report, nil
+}
+
 // readLogs returns what the logs in these files show. A terminal gets the progress.
-func readLogs(ctx context.Context, names []string, stderr io.Writer) (logs.Report, error) {
+func readLogs(ctx context.Context, analysis *logs.Analysis, names []string, stderr io.Writer) (logs.Report, error) {
 	// What is kept of a log is bounded, but by default the heap may grow to twice that.
 	previous := debug.SetGCPercent(30)
 	defer debug.SetGCPercent(previous)
@@ -72,7 +102,7 @@ func readLogs(ctx context.Context, names []string, stderr io.Writer) (logs.Repor
 	}
 
 	// A read from a pipe cannot be interrupted, so it is left behind.
-	report, err := textfile.Await(ctx, func() (logs.Report, error) { return analyseLogs(ctx, names, progress) })
+	report, err := textfile.Await(ctx, func() (logs.Report, error) { return analyseLogs(ctx, analysis, names, progress) })
 	if err != nil {
 		return logs.Report{}, cli.Interrupted(ctx, err)
 	}
@@ -116,8 +146,7 @@ func sizeOfLogs(names []string) (int64, error) {
 	return total, nil
 }
 
-func analyseLogs(ctx context.Context, names []string, progress *explain.Progress) (logs.Report, error) {
-	analysis := logs.New(time.Now())
+func analyseLogs(ctx context.Context, analysis *logs.Analysis, names []string, progress *explain.Progress) (logs.Report, error) {
 	read := func(name string) error {
 		if isStandardInput(name) {
 			return analysis.Read(logs.StandardInput, progress.Count(ctx, os.Stdin))

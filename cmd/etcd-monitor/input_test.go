@@ -30,7 +30,7 @@ var flagSamples = map[string]string{
 	"storage.path": "history.db", "label": "a=b", "name": "a", "namespace": "a",
 	"dial-timeout": "20s", "health-check-interval": "20s", "metrics-interval": "20s", "collector.timeout": "20s", "collector.hash.interval": "20s",
 	"config.poll-interval": "20s", "duration": "20s", "warmup": "20s", "ramp": "20s", "timeout": "20s", "cleanup-timeout": "20s", "find-step": "20s",
-	"pushgateway.expected-interval": "20s", "allow-unchecked": "rules",
+	"pushgateway.expected-interval": "20s", "allow-unchecked": "rules", "platform": "k3s",
 
 	"prometheus.cluster-label": "a", "prometheus.keep-labels": "a", "prometheus.etcd-selector": `job="a"`,
 	"native-limit.db-quota-ratio-warning": "0.5", "native-limit.db-quota-ratio-critical": "0.9", "native-limit.keys-fall-ratio": "0.2",
@@ -62,7 +62,7 @@ const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space
 var readDirectly = map[string]string{
 	"serve": "run-benchmark", "check config": "print", "token": "group file",
 	"diagnose": "cluster format hash duration log " + judged, "top": judged,
-	"explain": "format", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
+	"explain": "format platform", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
 	"benchmark disk": "force",
 	// The limits go to the native rules as a whole, and a test of those tries each.

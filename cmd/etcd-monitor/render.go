@@ -11,7 +11,7 @@ import (
 
 // addRender adds the commands that print the files bundled in the binary.
 func addRender(app *kingpin.Application) []verb {
-	cmd := app.Command("render", "Print the bundled files for Prometheus, Alertmanager and Grafana.")
+	cmd := app.Command("render", "Print the bundled files for Prometheus, Alertmanager and Grafana, or a configuration for this host.")
 	runbooks := cmd.Flag("runbook-base-url", "Base URL for links to runbooks, for sites without internet access.").
 		NoEnvar().PlaceHolder("URL").String()
 
@@ -26,6 +26,7 @@ func addRender(app *kingpin.Application) []verb {
 	return []verb{
 		addRenderAll(cmd, runbooks), addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks), addRenderDashboards(cmd, runbooks),
 		withoutLinks(addRenderAlertmanager(cmd)), withoutLinks(addRenderTemplates(cmd)), withoutLinks(addRenderRunbook(cmd)),
+		withoutLinks(addRenderConfig(cmd)),
 	}
 }
 

@@ -50,6 +50,7 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 	f := &serveFlags{collectors: map[string]*bool{}}
 	f.settings = addSettings(cmd)
 	f.settings.collectors = f.collectorSwitches
+	f.settings.addLocal(cmd)
 	cli.SetFlag(cmd, &f.poll, "config.poll-interval", "0s", "How often to check the configuration file for changes, and reload it if it has changed; 0s to reload only on SIGHUP and POST /-/reload.", cli.OrZero(cli.Duration(time.Second)))
 	f.web = kingpinflag.AddFlags(cmd, defaultListen)
 	cmd.GetFlag("web.listen-address").IsSetByUser(&f.listen)
@@ -66,7 +67,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	unknownVars := unknownVariables(os.Environ())
 	if f.benchmark {
 		f.settings.Print(stderr, unknownVars)
-		const unused = "* !run-benchmark !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
+		const unused = "* !run-benchmark !local !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
 		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: unused + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not serve"})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
@@ -121,6 +122,9 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *slog.L
 	}
 	for _, addr := range a.Addrs() {
 		log.Info("listening", "address", addr.String())
+	}
+	if hint := cli.LocalHint(ctx, c.File); hint != "" {
+		log.Warn("the default endpoint does not answer", "hint", hint)
 	}
 
 	if err := runReloading(ctx, a, log, hangups); err != nil {

@@ -25,6 +25,7 @@ type settings struct {
 	collectors func() map[string]bool
 	// offline says that the command needs no etcd, so a wrong variable for one must not stop it.
 	offline bool
+	local   bool // the clusters are those of this host
 }
 
 // labelKeys are the keys that say how a site labels series and alerts.
@@ -67,7 +68,22 @@ func (s *settings) load(ctx context.Context, with cli.Loader) (*config.File, []c
 	if s.collectors != nil {
 		o.Collectors = s.collectors()
 	}
-	return cli.LoadConfig(ctx, with, s.file, o)
+
+	file, warnings, err := cli.LoadConfig(ctx, with, s.file, o)
+	if err == nil && s.local {
+		file, err = cli.Local(ctx, file)
+	}
+	return file, warnings, err
+}
+
+// addLocal adds --local. It has no variable, so that only a command line can make a command write to what is found.
+func (s *settings) addLocal(cmd *kingpin.CmdClause) {
+	cmd.Flag("local", cli.LocalHelp).NoEnvar().BoolVar(&s.local)
+}
+
+// overridesConnection reports whether a flag says how to connect.
+func (s *settings) overridesConnection() bool {
+	return slices.ContainsFunc(s.flags, func(k *cli.KeyFlag) bool { return k.Given && strings.HasPrefix(k.Key, "etcd.") })
 }
 
 // addSiteSettings is addSettings for a command that only prints a bundled file for a site.

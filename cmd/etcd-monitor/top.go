@@ -8,7 +8,6 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose/top"
@@ -26,13 +25,22 @@ func addTop(a *kingpin.Application) verb {
 		if err != nil {
 			return err
 		}
-		monitor, err := startFleet(file, "", 5*time.Second)
+
+		// What the host shows would go stale on the screen, so only the way to the members is taken from it.
+		file, hosts := s.lookAtHost(ctx, file)
+		for _, h := range hosts {
+			if len(h.Members) == 0 && h.nothingRuns() {
+				return cli.ExitError(exitHealthUnknown, cli.NoMember(h.Host))
+			}
+		}
+
+		monitor, err := startFleet(file, "", 5*time.Second, hosts)
 		if err != nil {
 			return err
 		}
 		defer monitor.Stop()
 		return top.Run(ctx, func(ctx context.Context) []diagnose.Report {
-			return reportsOf(monitor, monitor.Recent(ctx, time.Second), nil, s, check.Logs{})
+			return reporter{monitor: monitor, settings: s}.reports(ctx, monitor.Recent(ctx, time.Second))
 		})
 	}}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
 // cluster builds the cluster configured at path, and records its problems.
@@ -20,6 +22,7 @@ func (d *document) cluster(path string) Cluster {
 	c.MetricsURLs = d.urls(path+".metrics_urls", metricsURL)
 	c.NoMemberMetrics = !d.boolOrDefault(path+".member_metrics", true)
 	c.Thresholds = d.thresholds(path)
+	c.Site.Name = platform.Name(get[string](d, path+".platform"))
 
 	if d.contradicts(path, c) {
 		return c

@@ -3,7 +3,12 @@
 // flag or key. The package does not parse flags and opens no connections.
 package config
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+)
 
 // Cluster is one logical etcd cluster to monitor.
 type Cluster struct {
@@ -38,6 +43,17 @@ type Cluster struct {
 	QuotaBytes int64 `key:"db_quota_bytes"`
 	Thresholds Thresholds
 	Backups    Backups
+	// Site is what starts the members. It has their paths only if they were found on this host.
+	Site platform.Site
+}
+
+// SiteOf returns the site of the members. If its platform was not given, that is inferred from how we
+// connect and from further paths, URLs and names.
+func (c Cluster) SiteOf(clues ...string) platform.Site {
+	if c.Site.Name == "" {
+		c.Site.Name = platform.Infer(slices.Concat(clues, c.Endpoints, []string{c.TLS.CAFile, c.TLS.CertFile})...)
+	}
+	return c.Site
 }
 
 // TLS configures connections to etcd. The files are read again when they change.

@@ -11,6 +11,7 @@ import (
 func (c Cluster) Ctl() string {
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct{ name, value string }{
+		{name: "platform", value: string(c.Site.Name)},
 		{name: "endpoints", value: strings.Join(c.Endpoints, ",")},
 		{name: "cacert", value: c.TLS.CAFile},
 		{name: "cert", value: c.TLS.CertFile},

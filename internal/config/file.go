@@ -24,6 +24,7 @@ type content struct {
 	doc      *document
 	clusters []Cluster
 	sum      [sha256.Size]byte // checksum of the file
+	found    bool              // the clusters are not those of the document
 }
 
 // String describes the configuration without revealing its content.
@@ -186,4 +187,18 @@ func (d *document) visit(n *node, path string, do func(path string)) {
 			d.visit(n.children[name], join(section, name), do)
 		}
 	}
+}
+
+// NamesEndpoints reports whether a flag, a variable or the file says where etcd is.
+func (f *File) NamesEndpoints() bool {
+	d := f.c.doc
+	given := func(key string) bool { return d.settings["etcd."+key].origin.Source > Default }
+	return f.c.found || d.hasClusterList() || given("endpoints") || given("dns_srv") || given("file")
+}
+
+// WithClusters returns the configuration with other clusters, such as those that were found on this host.
+func (f *File) WithClusters(clusters []Cluster) *File {
+	replaced := *f.c
+	replaced.clusters, replaced.found = clusters, true
+	return &File{&replaced}
 }

@@ -1,6 +1,11 @@
 package config
 
-import "time"
+import (
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+)
 
 // clusterKeys are the keys of one cluster: below etcd, and in each element of clusters.
 var clusterKeys = []key{
@@ -10,6 +15,7 @@ var clusterKeys = []key{
 	{path: "file", kind: kindFile, doc: "File to read the endpoints from, in the format of Prometheus file_sd (YAML or JSON). It is reloaded when it changes. Use instead of `endpoints`."},
 	{path: "metrics_urls", kind: kindList, check: each(webURL), flag: "metrics-urls", doc: "URLs where the members serve their own metrics, if not on the client port (etcd with --listen-client-http-urls). List all members: the client ports are no longer used for this."},
 	{path: "member_metrics", kind: kindBool, def: "true", flag: "member-metrics", doc: "Read the members' own metrics. Set it to false if the members cannot serve their metrics: disks, requests and watchers are then not checked, and that is not reported as a blind spot."},
+	{path: "platform", kind: kindText, check: oneOf(platform.Names()...), flag: "platform", doc: "What starts the members, for the commands in printed steps: " + strings.Join(platform.Names(), ", ") + ". By default, it is inferred from paths and addresses."},
 	{path: "labels", kind: kindMap, check: labelPairs, doc: "Labels of the cluster. They are added to its targets in `/sd` and to `etcd_monitor_cluster_info`. Those in `prometheus.keep_labels` are added to all its series and alerts."},
 	{path: "dial_timeout", kind: kindDuration, def: "5s", check: durationWithin(10*time.Millisecond, time.Minute), flag: "dial-timeout", doc: "Timeout for establishing a connection."},
 	{path: "discover_members", kind: kindBool, derived: "true; false with a password", flag: "discover-members", doc: "Also monitor members that are not in the endpoints, using the client URLs that they advertise."},

@@ -17,11 +17,13 @@ var layers = []struct {
 }{
 	{"text", []string{"internal/base/textfile"}},
 	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/etcdlog", "internal/base/promql"}},
+	{"platforms", []string{"internal/base/platform"}},
 	{"basics", []string{
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
 	}},
+	{"this host", []string{"internal/host"}},
 	{"connections", []string{"internal/base/kubernetes/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/show/pushgateway", "internal/keep/backup/objectstore/access"}},
-	{"checks", []string{"internal/judge/check"}},
+	{"checks", []string{"internal/judge/check", "internal/collect/local"}},
 	{"observation", []string{"internal/collect/observe", "internal/judge/logs"}},
 	{"member metrics", []string{"internal/collect/membermetrics"}},
 	{"storage and discovery", []string{
@@ -50,7 +52,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/suite"}},
 	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle"}},
-	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest"}},
+	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/hosttest"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards"}},
@@ -113,7 +115,7 @@ var owners = []owner{
 	{library: "k8s.io", packages: "api/etcd/v1alpha1 internal/run/operator cmd/etcd-monitor-operator", instead: "the configuration that an operator writes"},
 	{library: "github.com/coreos/go-oidc", packages: "internal/run/httpserver", instead: "internal/run/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
-	{library: "go.yaml.in/yaml", packages: "internal/config internal/run/operator rules internal/judge/wiring tools/mutate", instead: "what internal/config offers"},
+	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator rules internal/judge/wiring tools/mutate", instead: "what internal/config offers"},
 	{library: "go.yaml.in/yaml/v2", packages: "internal/run/httpserver", instead: "what internal/config offers"}, // to read the web configuration as the toolkit does
 	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/collect/diskbench", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},

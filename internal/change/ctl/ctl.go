@@ -27,6 +27,8 @@ usage: etcd-monitor ctl [--config.file=FILE] [--cluster=NAME] [--login=monitor] 
   --cluster=NAME      Name of the cluster, if the file has several.
   --login=monitor     Use the login for monitoring, even if the cluster has a
                       separate one for operations.
+  --local             Use the etcd on this host, with its certificates.
+  --platform=NAME     What starts the members, for the commands in printed steps.
 
 These flags come before the command. The rest is the same as for etcdctl:
 
@@ -40,7 +42,16 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
-	return t.run(ctx, args, stdout, stderr)
+
+	code := t.run(ctx, args, stdout, stderr)
+	if code != cli.ExitOK && ctx.Err() == nil && t.usedDefault {
+		if file, err := t.config(ctx); err == nil {
+			if hint := cli.LocalHint(ctx, file); hint != "" {
+				fmt.Fprint(stderr, comment("etcd-monitor: "+hint))
+			}
+		}
+	}
+	return code
 }
 
 // run runs one of our commands, or passes the command on to etcdctl.

@@ -54,6 +54,7 @@ func RunAsEtcdctl() {
 // runInEtcdctl runs a command with etcdctl.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags, environ := flagsIn(args), os.Environ()
+	t.usedDefault = !slices.Contains(flags, "endpoints") && os.Getenv(variableOf("endpoints"))+os.Getenv(variableOf("discovery-srv")) == ""
 	if t.unconfigured(environ) {
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
@@ -106,8 +107,10 @@ func keepPrefix(args []string) []string {
 // unconfigured reports whether etcdctl's own flags and variables are all there is.
 // etcdctl accepts more of them than etcd-monitor, such as unix:// endpoints.
 func (t *target) unconfigured(environ []string) bool {
-	return t.batchCluster == nil && t.file == "" && t.name == "" &&
-		!slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, "ETCD_MONITOR_") })
+	ours := func(v string) bool {
+		return strings.HasPrefix(v, "ETCD_MONITOR_") && !strings.HasPrefix(v, "ETCD_MONITOR_PLATFORM=") // It changes no connection.
+	}
+	return t.batchCluster == nil && t.file == "" && t.name == "" && !t.local && !slices.ContainsFunc(environ, ours)
 }
 
 // needsTerminal lists the commands of etcdctl that draw a progress bar, or run a program while

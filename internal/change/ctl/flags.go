@@ -13,6 +13,9 @@ import (
 	"sync"
 
 	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // VariablePrefix is how the variables of etcdctl begin. Each global flag has one.
@@ -69,6 +72,8 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	t.discoverInsecure, t.insecure, t.output = true, true, "simple"
 	cmd.Flag("cluster", "Name of the cluster, if the configuration has several.").StringVar(&t.name)
 	cmd.Flag("config.file", "Configuration file.").PlaceHolder("FILE").StringVar(&t.file)
+	cmd.Flag("local", cli.LocalHelp).BoolVar(&t.local)
+	cli.SetFlag(cmd, &t.platform, "platform", "", "What starts the members, for the commands in printed steps.", cli.OneOf(platform.Names()...))
 
 	own := len(cmd.Model().Flags)
 	cmd.Flag("endpoints", "Endpoints, separated by commas. "+

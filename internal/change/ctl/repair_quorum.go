@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -37,14 +38,25 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("FILE").StringsVar(&q.backups)
 	cmd.Flag("use", "Running member, data directory or backup to recover from. By default, the one that loses least.").
 		PlaceHolder("SOURCE").StringVar(&q.use)
-	cmd.Flag("member-data-dir", "Data directory of etcd on the members, for the printed commands.").
-		Default(usualDataDir).StringVar(&q.dataDir)
+	dataDir := addDataDir(cmd, "member-data-dir", "Data directory of etcd on the members, for the printed commands.")
 	addInitialCluster(cmd, &q.initial)
-	return q.run
+	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		if _, err := t.config(ctx); err != nil {
+			return err
+		}
+		site, err := t.site(ctx, slices.Concat(q.directories, q.backups, []string{dataDir(platform.Site{})})...)
+		if err != nil {
+			return err
+		}
+
+		q.dataDir = dataDir(site)
+		site.DataDir = q.dataDir
+		return q.run(ctx, site, stdout, stderr)
+	}
 }
 
-func (q *repairQuorum) run(ctx context.Context, stdout, stderr io.Writer) error {
-	r, err := q.plan(ctx, stderr)
+func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stderr io.Writer) error {
+	r, err := q.plan(ctx, site, stderr)
 	if err != nil {
 		return err
 	}
@@ -59,13 +71,17 @@ func (q *repairQuorum) run(ctx context.Context, stdout, stderr io.Writer) error 
 		if err != nil {
 			return err
 		}
-		r.Steps = append(r.Steps, steps...)
+		placed, err := restoreAt(site, restore)
+		if err != nil {
+			return err
+		}
+		r.Steps, r.SiteSteps = append(r.Steps, steps...), append(r.SiteSteps, placed...)
 	}
 
 	if q.target.output == "json" {
 		err = printJSON(stdout, r)
 	} else {
-		_, err = io.WriteString(stdout, formatRecovery(&r))
+		_, err = io.WriteString(stdout, formatRecovery(&r)+formatSteps(site, r.SiteSteps))
 	}
 	if len(r.Refusals) > 0 {
 		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))
@@ -73,8 +89,8 @@ func (q *repairQuorum) run(ctx context.Context, stdout, stderr io.Writer) error 
 	return err
 }
 
-func (q *repairQuorum) plan(ctx context.Context, stderr io.Writer) (none recovery.Recovery, err error) {
-	var request recovery.Request
+func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
+	request := recovery.Request{Site: site}
 	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
 		return none, err
 	}
@@ -155,7 +171,7 @@ func formatRecovery(r *recovery.Recovery) string {
 		b.WriteString("\n" + comment("You must choose. Each of these commands prints the steps for one source, and what it loses:"))
 		b.WriteString(strings.Join(r.Choices, "\n") + "\n")
 	}
-	return b.String() + formatSteps(r.Steps)
+	return b.String()
 }
 
 func formatSources(sources []*recovery.Source) string {

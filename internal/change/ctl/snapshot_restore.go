@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -32,16 +33,24 @@ type snapshotRestore struct {
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotRestore{target: t}
 	cmd.Arg("FILE", "The backup. One in an object store, s3://bucket/name, is downloaded to the current directory.").Required().StringVar(&s.file)
-	cmd.Flag("data-dir", "Data directory of etcd on the members.").Default(usualDataDir).StringVar(&s.dataDir)
+	dataDir := addDataDir(cmd, "data-dir", "Data directory of etcd on the members.")
 	addInitialCluster(cmd, &s.initial)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether the cluster belongs to Kubernetes, whose clients must be made aware of the restore: yes, no, or auto to detect it by its keys.").
 		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
-	return s.run
+	return func(ctx context.Context, stdout, stderr io.Writer) error {
+		site, err := t.site(ctx, s.file, dataDir(platform.Site{}))
+		if err != nil {
+			return err
+		}
+
+		s.dataDir = dataDir(site)
+		site.DataDir = s.dataDir
+		return s.run(ctx, site, stdout, stderr)
+	}
 }
 
-func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
-	s.target.Warn(stderr, withoutConfiguration(s.file))
+func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, stderr io.Writer) (err error) {
 	if s.members, err = parseInitialCluster(s.initial); err != nil {
 		return err
 	}
@@ -69,11 +78,11 @@ func (s *snapshotRestore) run(ctx context.Context, stdout, stderr io.Writer) (er
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
-	steps, err := r.Steps()
+	steps, err := restoreAt(site, r)
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+formatSteps(steps))
+	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+formatSteps(site, steps))
 	return err
 }
 

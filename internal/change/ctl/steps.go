@@ -1,6 +1,8 @@
 package ctl
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -8,15 +10,18 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // This file has what the commands share that print steps for the machines of a cluster.
 
-const usualDataDir = "/var/lib/etcd"
+const usualDataDir = platform.UsualDataDir
 
 // parseDataDir returns the members' data directory in a form to which a suffix can be added, for a
 // directory beside it. It is a path on other machines, so it stays relative if it has a name.
@@ -65,24 +70,80 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 	return members, nil
 }
 
+// stepsAt returns the steps with the commands for a site.
+func stepsAt(site platform.Site, steps []ops.ManualStep) (placed []display.Step) {
+	for _, s := range steps {
+		placed = append(placed, s.At(site))
+	}
+	return placed
+}
+
+// restoreAt returns the steps of a restore, which are the platform's own if it has any.
+func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
+	own, ok := site.Restore(r.File)
+	switch {
+	case !ok:
+		steps, err := r.Steps()
+		return stepsAt(site, steps), err
+	case r.Unpack != "":
+		return []display.Step{display.Do("Unpack the backup.", r.Unpack), own}, nil
+	}
+	return []display.Step{own}, nil
+}
+
 // formatSteps returns the steps so that a shell ignores whatever is not a command.
-func formatSteps(steps []ops.ManualStep) string {
+func formatSteps(site platform.Site, steps []display.Step) string {
 	if len(steps) == 0 {
 		return ""
 	}
 
 	var b strings.Builder
-	b.WriteString("\n" + ops.Scope)
+	b.WriteString("\n")
+	if site.Known() {
+		b.WriteString(comment("These steps are for " + site.Title() + "."))
+	}
+	if caveat := site.Caveat(); caveat != "" {
+		b.WriteString(comment(caveat))
+	}
+	b.WriteString(comment("If etcd runs with --wal-dir, first stop it, move that log to member/wal in its data directory, and remove the flag.\n" +
+		"Run one command at a time, and do not continue if one fails."))
+
 	for i, s := range steps {
 		b.WriteString("\n" + comment(fmt.Sprintf("%d. %s", i+1, s.Text)))
 		for _, command := range s.Commands {
 			b.WriteString(command + "\n")
 		}
-		if len(s.Kubeadm) > 0 {
-			fmt.Fprintf(&b, "# With kubeadm, instead:\n%s\n", strings.Join(s.Kubeadm, "\n"))
-		}
 	}
 	return b.String()
+}
+
+// site returns what starts the members. The paths that a command was given are clues to it.
+func (t *target) site(ctx context.Context, paths ...string) (platform.Site, error) {
+	c, err := t.configured(ctx)
+	if err != nil && t.local {
+		return platform.Site{}, err
+	}
+	if err != nil && t.platform == "" { // A restore must not fail for a configuration that it hardly needs.
+		fmt.Fprint(t.stderr, comment("etcd-monitor: warning: the platform is not taken from the configuration: "+err.Error()))
+	}
+
+	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
+	return c.SiteOf(append(paths, t.cacert, t.cert)...), nil
+}
+
+// addDataDir adds the flag for the members' data directory. The result returns its value, which is that of
+// the site by default.
+func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
+	given := false
+	typed := cmd.Flag(flag, help+" With --local or --platform, the default is that of the member or the platform.").
+		Default(usualDataDir).IsSetByUser(&given).String()
+
+	return func(site platform.Site) string {
+		if given {
+			return *typed
+		}
+		return site.Data()
+	}
 }
 
 // comment turns every line of a text into a comment, because names and keys in it come from others.

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
@@ -27,6 +28,8 @@ type target struct {
 	cli.Input
 
 	file, name, login string // --config.file, --cluster and --login
+	platform          string
+	local             bool // the cluster is that of a member on this host
 
 	endpoints             []string
 	domain, service       string // of the SRV records that replace the endpoints
@@ -46,6 +49,7 @@ type target struct {
 	quota int64  // --db-quota-bytes; 0 if it was not set
 
 	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
+	usedDefault     bool // the command has connected, and no flag or variable of etcdctl has said where to
 
 	stderr       io.Writer       // for warnings; nil for none
 	stdin        io.Reader       // nil if the command must not read it
@@ -54,7 +58,7 @@ type target struct {
 }
 
 // targetFlags are the flags of etcd-monitor, which come before the command.
-var targetFlags = []string{"config.file", "cluster", "login"}
+var targetFlags = []string{"config.file", "cluster", "login", "platform", "local"}
 
 // Values of --login.
 const (
@@ -83,6 +87,9 @@ func newTarget(args []string) (*target, []string, error) {
 			return t, append(others, args...), nil
 		case !slices.Contains(targetFlags, name):
 			others = append(others, args[:length]...)
+		case name == "local" && !strings.Contains(args[0], "="):
+			t.local = true
+			t.Note(name, "true")
 		case length == 1 && !strings.Contains(args[0], "="):
 			return nil, nil, fmt.Errorf("--%s needs a value", name)
 		default:
@@ -97,8 +104,17 @@ func newTarget(args []string) (*target, []string, error) {
 
 // config returns the configuration. It is read only once, because the file may be a pipe.
 func (t *target) config(ctx context.Context) (_ *config.File, err error) {
-	if t.loaded == nil {
-		t.loaded, _, err = cli.LoadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	if t.loaded != nil {
+		return t.loaded, nil
+	}
+
+	t.loaded, _, err = cli.LoadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	switch {
+	case err != nil || !t.local:
+	case len(t.endpoints) > 0 || t.domain != "" || t.hasOwnEndpoints:
+		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
+	default:
+		t.loaded, err = cli.Local(ctx, t.loaded)
 	}
 	return t.loaded, err
 }
@@ -116,14 +132,23 @@ func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return config.Cluster{}, err
 	}
-	c, err := cli.SelectCluster(file.Clusters(), t.name)
+	c, err := t.selected(file)
 	if err != nil {
-		return c, cli.UsageError(err)
+		return c, err
 	}
 
 	t.warnOfCluster(file, c)
 	if operator, ok := c.ForOperations(); ok && t.login == loginOperations {
 		c = operator
+	}
+	return c, nil
+}
+
+// selected returns the cluster that the flags choose from the configuration.
+func (t *target) selected(file *config.File) (config.Cluster, error) {
+	c, err := cli.SelectCluster(file.Clusters(), t.name)
+	if err != nil {
+		return c, cli.UsageError(err)
 	}
 	return c, nil
 }
@@ -159,6 +184,7 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
+	t.usedDefault = len(t.endpoints) == 0 && t.domain == ""
 	c, err = cli.WithEndpoints(ctx, c)
 	if err == nil && t.stderr != nil {
 		t.Warn(t.stderr, t.noEffectOn(c)...)
@@ -179,7 +205,7 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	c.TLS.Enabled = c.TLS.Enabled || cmp.Or(t.cacert, t.cert, t.key) != "" || t.skipVerify || !t.insecure
 	c.TLS.InsecureSkipVerify = c.TLS.InsecureSkipVerify || t.skipVerify
 
-	c.QuotaBytes = cmp.Or(t.quota, c.QuotaBytes)
+	c.QuotaBytes, c.Site.Name = cmp.Or(t.quota, c.QuotaBytes), cmp.Or(platform.Name(t.platform), c.Site.Name)
 	if t.dialTimeout > 0 {
 		c.DialTimeout = t.dialTimeout
 	}
@@ -230,7 +256,7 @@ func schemelessUseTLS(first string, secure bool) bool {
 // shell: with the configuration file and the flags that override it, or with all
 // settings if there is no file. It never contains the password.
 func (t *target) command(c config.Cluster) string {
-	bare := t.file == ""
+	bare := t.file == "" || t.local // The steps may take the member away that --local has found.
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct {
 		name, value string
@@ -239,6 +265,7 @@ func (t *target) command(c config.Cluster) string {
 		{name: "config.file", value: t.file, needed: !bare},
 		{name: "cluster", value: c.Name, needed: !bare},
 		{name: "login", value: t.login, needed: t.login == loginMonitor},
+		{name: "platform", value: cmp.Or(t.platform, string(c.Site.Name)), needed: bare || t.platform != ""},
 		{name: "endpoints", value: strings.Join(c.Endpoints, ","), needed: bare || len(t.endpoints) > 0 || t.domain != ""},
 		{name: "cacert", value: c.TLS.CAFile, needed: bare || t.cacert != ""},
 		{name: "cert", value: c.TLS.CertFile, needed: bare || t.cert != ""},

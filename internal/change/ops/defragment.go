@@ -65,7 +65,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		skipped := func(l LeftOut) bool { return l.Member == db.Label }
 		sizes, known := databaseOf(db.Member)
 		if db.Learner && slices.ContainsFunc(p.LeftOut, skipped) && (db.Full() || known && sizes.gain() >= d.MinGain) {
-			p.advise(space.ShrinkLearner(db).String())
+			p.advise(space.ShrinkLearner(db, f.Connection.SiteOf()).String())
 		}
 	}
 	return p

@@ -134,7 +134,7 @@ func (f *Facts) forecast() (advice []string) {
 		case d.Learner && d.Full():
 			advice = append(advice, d.Usage()+". The alarm stays until you have shrunk or removed it; this command says how when it has done the rest.")
 		case d.Learner && !d.Ample():
-			advice = append(advice, "For afterwards: "+space.ShrinkLearner(d).String())
+			advice = append(advice, "For afterwards: "+space.ShrinkLearner(d, f.Connection.SiteOf()).String())
 		}
 		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
 			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same --quota-backend-bytes: the smallest limits the whole cluster.",
@@ -223,9 +223,9 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	cause := survey.Cause(d)
 	switch {
 	case cause == space.SmallQuota:
-		return survey.RaiseQuota(d).String()
+		return survey.RaiseQuota(d, f.Connection.SiteOf()).String()
 	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d).String() + " Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
+		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + " Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:

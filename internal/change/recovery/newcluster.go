@@ -2,10 +2,10 @@ package recovery
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -22,13 +22,9 @@ func (p *planner) startAsUsual(check ops.ManualStep) {
 // forceNewCluster adds the steps that start the chosen member from its log.
 func (p *planner) forceNewCluster(check ops.ManualStep) {
 	note, place := p.placeDirectory()
-	start, unforce := ops.ForceNewCluster(
-		"On "+p.chosen.Member+", keep a copy of the data. "+
-			"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own."+note,
-		append(place, p.keepCopy()))
-
-	check.Kubeadm = slices.Concat(check.Commands, unforce)
-	p.Steps = append(p.Steps, start, check)
+	text := "On " + p.chosen.Member + ", keep a copy of the data. " +
+		"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own." + note
+	p.Steps = append(p.Steps, ops.ForceNewCluster(text, append(place, p.keepCopy()), check)...)
 }
 
 // restoreNewCluster adds the steps that start the chosen member from its database.
@@ -64,7 +60,7 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 		"rm -rf " + copied,
 		"cp -a -L " + from + " " + copied,
 		"chown -R --reference=" + dir + " " + copied,
-		"{ " + ops.MoveAway(p.DataDir) + "; }",
+		"{ " + platform.MoveAway(p.DataDir) + "; }",
 		"mv " + copied + " " + member,
 	}
 	commands = []string{

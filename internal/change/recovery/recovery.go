@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -25,6 +26,7 @@ type Request struct {
 	Use        string // the name of the source that the operator has chosen, if any
 
 	DataDir string // etcd's data directory on the members
+	Site    platform.Site
 	// Endpoints are those that the operator has named; none if they are the default.
 	Endpoints []string
 	// Members are those of the new cluster, if they are not the old ones at their old addresses.
@@ -45,6 +47,8 @@ type Recovery struct {
 	// LostKeys are the keys of the writes that are lost although a log has them.
 	LostKeys []string         `json:"lost_keys"`
 	Steps    []ops.ManualStep `json:"steps"`
+	// SiteSteps are the steps for the platform of the request.
+	SiteSteps []display.Step `json:"platform_steps,omitempty"`
 
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`
@@ -91,7 +95,7 @@ func Plan(r Request) Recovery {
 	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
-			p.Steps = []ops.ManualStep{}
+			p.Steps, p.SiteSteps = []ops.ManualStep{}, nil
 			return p.Recovery
 		}
 	}

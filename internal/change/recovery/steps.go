@@ -34,11 +34,20 @@ func (p *planner) addSteps() {
 		}
 	}
 
+	warnings := len(p.Steps)
 	if p.chosen.method == restoreEveryone {
 		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers()}
-		return
+	} else {
+		p.fromSurvivor()
 	}
-	p.fromSurvivor()
+
+	for _, step := range p.Steps {
+		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
+	}
+	if own, ok := p.Site.Recover(); ok && p.Restore == nil {
+		own.Text = fmt.Sprintf("Go on from the data of %s, in %v. %s", p.chosen.Member, p.chosen, own.Text)
+		p.SiteSteps = append(p.SiteSteps[:warnings], own)
+	}
 }
 
 // adviseRestart names the way that needs no recovery, if there may be one.
@@ -100,7 +109,7 @@ func (p *planner) fromSurvivor() {
 
 	if len(p.members()) != 1 || len(members) > 0 {
 		p.Steps = append(p.Steps, ops.Stop("On every other machine of the cluster than that of "+s.Member+
-			", stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir, "etcd"))
+			", stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir))
 	}
 
 	endpoints, note := p.endpointsOf(listed)

@@ -142,18 +142,18 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	return []display.Step{step}
 }
 
-func findTheReader(_ *Situation, f Finding) []display.Step {
+func findTheReader(s *Situation, f Finding) []display.Step {
 	text := "Find the client, and make it read in pages, read less often, or watch."
 	if f.Source == Log {
 		return do(text + " explain lists the callers of expensive requests.")
 	}
-	return do(text+" "+onHost(f.Member)+", this lists the keys and their callers:", explainLog)
+	return s.readLog(text + " " + onHost(f.Member) + ", this lists the keys and their callers:")
 }
 
 // getOtherEvidence leads from metrics to the log, and from the log to metrics.
 func getOtherEvidence(s *Situation, f Finding) []display.Step {
 	if f.Source != Log {
-		return do(onHost(f.Member)+", read the log:", explainLog)
+		return s.readLog(onHost(f.Member) + ", read the log:")
 	}
 
 	text := "etcd logs no sync of less than 1 s, no CPU time and no round trips. Its metrics have them, so run this while it is slow:"

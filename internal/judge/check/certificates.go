@@ -70,11 +70,16 @@ func findExpiry(s *search) {
 	for _, c := range soonest {
 		left, where := c.NotAfter.Sub(s.Now), cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
 		const expiring = "The certificate %s of %s expires in %s."
+		worst := cluster.Critical
+		if c.Kind == "peer" && len(s.Verdict.List) == 1 { // It matters only when a second member is added.
+			worst = cluster.Warning
+		}
+
 		switch {
 		case left <= 0:
-			s.add(CertificateExpired, cluster.Critical, "", "The certificate %s of %s expired %s ago.", c.Subject, where, display.Duration(-left))
+			s.add(CertificateExpired, worst, "", "The certificate %s of %s expired %s ago.", c.Subject, where, display.Duration(-left))
 		case left.Seconds() < s.limit(config.ThresholdCertificateCritical):
-			s.add(CertificateExpiring, cluster.Critical, "", expiring, c.Subject, where, display.Duration(left))
+			s.add(CertificateExpiring, worst, "", expiring, c.Subject, where, display.Duration(left))
 		case left.Seconds() < s.limit(config.ThresholdCertificateWarning):
 			s.add(CertificateExpiring, cluster.Warning, "", expiring, c.Subject, where, display.Duration(left))
 		}

@@ -60,6 +60,7 @@ const (
 	Handshakes    Source = "certificates"   // in TLS handshakes and in our own files
 	BackupFiles   Source = "backups"
 	Log           Source = "log"
+	Host          Source = "host"  // the processes, units, manifests and files of the machine that we run on
 	Rules         Source = "rules" // the alerting rules, on the history in Prometheus
 )
 
@@ -99,7 +100,7 @@ type subject struct {
 // subjects are in the order in which findings of equal rank are reported.
 var subjects = []subject{
 	quorum, data, members, peers, access, spaces, causes, speed, memory, certificates, versions, clients, backups,
-	start, settings, lostData, disturbances, clientErrors, notices, monitoring,
+	thisHost, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 
 // The catalogue has the entries of all subjects, and position their places in it.

@@ -19,11 +19,11 @@ const (
 var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: PeerDown, Meaning: "A peer refuses the connections of a member.", Needs: inLog, Runbook: "EtcdMemberDown",
-		Steps: func(_ *Situation, f Finding) []display.Step {
+		Steps: func(s *Situation, f Finding) []display.Step {
 			if f.ExplainedBy != "" {
 				return nil
 			}
-			return do("On the host of that member, read its log:", explainLastLines)
+			return s.readLog("On the host of that member, read its log:")
 		},
 	},
 	{

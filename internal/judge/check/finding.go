@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -43,7 +44,10 @@ type Finding struct {
 	learner    bool // its member has no vote
 	byOutage   bool // the members that are down account for it
 
-	mayCause []ID // for a known defect
+	mayCause []ID           // for a known defect
+	mend     []display.Step // in place of the steps of the entry, with the paths of this host
+	site     platform.Site  // of a member on this host
+	caveat   string         // on the platform, if its steps depend on that
 }
 
 // decidesHealth reports whether the finding is a reason for the state of the cluster. A log shows
@@ -53,8 +57,11 @@ func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Sour
 // over reports whether the finding has ended.
 func (f Finding) over() bool { return !f.Ended.IsZero() }
 
-// showsWhyItStopped reports whether a log has shown what keeps its member from running. Slowness does not.
+// showsWhyItStopped reports whether a log or the host has shown what keeps its member from running. Slowness does not.
 func (f Finding) showsWhyItStopped() bool {
+	if f.Source == Host {
+		return f.ID == MemberStopped || f.Severity == cluster.Critical
+	}
 	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 

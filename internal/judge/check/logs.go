@@ -17,12 +17,42 @@ type Logs struct {
 	Members  []LoggedMember
 	Voters   cluster.Opt[int] // the size of the cluster
 	Notes    []string         // on what could not be read
+	Paths    []string         // of the logs, and of the data that they name, which may show the platform
 }
 
 // LoggedMember is the writer of a log.
 type LoggedMember struct {
 	Label                        string
 	ID, Name, ClusterID, Version string // empty unless the log has them
+	onThisHost                   bool   // so its label is its name
+}
+
+// WithOwn adds the log of a member of this host, which is known to be its writer.
+func (l Logs) WithOwn(own Logs, name string) Logs {
+	writer := LoggedMember{}
+	if n := len(own.Members); n > 0 {
+		writer = own.Members[n-1] // A restore gives a member another ID.
+	}
+	writer.Label, writer.Name, writer.onThisHost = name, name, true
+
+	findings := slices.Clone(own.Findings)
+	for i, f := range findings {
+		if f.Member == "" && f.ID.Has(Stops) || slices.ContainsFunc(own.Members, func(w LoggedMember) bool { return w.Label == f.Member }) {
+			findings[i].Member = name
+		}
+	}
+
+	return Logs{
+		Findings: slices.Concat(l.Findings, findings), LastSeen: slices.Concat(l.LastSeen, own.LastSeen), Members: append(slices.Clip(l.Members), writer),
+		Voters: cmp.Or(l.Voters, own.Voters), Notes: l.Notes, Paths: l.Paths,
+	}
+}
+
+// ShowWhyItStopped reports whether the logs have the reason for which a member has ended.
+func (l Logs) ShowWhyItStopped(member string) bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
+		return f.Member == member && f.showsWhyItStopped() && f.ID != Crashed && f.ID != Killed
+	})
 }
 
 var inLog = []Source{Log}
@@ -48,9 +78,10 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 			f.Ended = last
 		}
 
-		f.Member = ""
 		if m != nil {
 			f.Member = m.Label
+		} else if !l.writer(f.Member).onThisHost {
+			f.Member = ""
 		}
 		findings = append(findings, f)
 	}
@@ -182,7 +213,7 @@ func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
 			note = "is of another cluster, with the ID " + w.ClusterID + ", so what it shows is only listed as past"
 		case m != nil && m.Label != w.Label:
 			note = "is that of member " + m.Label
-		case m != nil:
+		case m != nil, w.onThisHost:
 			continue
 		case len(v.List) == 0:
 			note = "cannot be matched to a member, because none has returned the member list"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -47,8 +48,11 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 	{
 		ID: MemberRemoved, Meaning: "A member was removed from the cluster.", Runbook: "EtcdMemberDown#add-a-removed-member-again",
 		Steps: func(s *Situation, f Finding) []display.Step {
+			if own, ok := s.where().Replace(); ok {
+				return []display.Step{own}
+			}
 			return do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
-				s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls=URL --promote"))
+				s.setAside(f.Member, s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls="+s.peerURLsOf(f.Member)+" --promote"))...)
 		},
 	},
 })}
@@ -59,11 +63,15 @@ func recoverData(s *Situation, f Finding) []display.Step {
 	lost := s.withoutData()
 	voters, known := s.voters().Get()
 	name := s.nameOf(f.Member)
-	replace := s.ctl("member replace " + name + " " + name + " --peer-urls=URL")
+	replace := s.ctl("member replace " + name + " " + name + " --peer-urls=" + s.peerURLsOf(f.Member))
+	own, platformReplaces := s.site.Replace()
 
 	switch {
+	case platformReplaces && cluster.IsTrue(s.Verdict.HasQuorum):
+		s.usedSite = true
+		return do("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
-		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", replace)
+		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.setAside(f.Member, replace)...)
 	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // It may have stopped before it had read the whole member list.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
@@ -72,6 +80,10 @@ func recoverData(s *Situation, f Finding) []display.Step {
 			lost, display.Count(voters, "voting member")))
 	case !known && lost > 1:
 		return s.recoverCluster(fmt.Sprintf("The data of %d members cannot be used. Unless the cluster has more than %d, no quorum is left.", lost, 2*lost))
+	case platformReplaces:
+		s.usedSite = true
+		replace := display.Do("Keep a copy of its data directory. Start the other members first, and go on once they have a quorum. "+own.Text, own.Commands...)
+		return append([]display.Step{replace}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
 			"Then move its data aside, and replace it:", replace)
@@ -92,6 +104,9 @@ func (s *Situation) recoverCluster(why string) []display.Step {
 func (s *Situation) repairQuorum() (text, command string) {
 	const does = "It changes nothing, and prints how to create the cluster again from the latest data"
 	command = s.ctl("repair quorum --data-dir=COPY")
+	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // It only reads the directory.
+		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
+	}
 
 	switch b, known := s.Backups.Get(); {
 	case !known || b.Failure != "":
@@ -112,6 +127,11 @@ func (s *Situation) withoutData() int {
 			labels = append(labels, f.Member)
 		}
 	}
+	for _, f := range s.findings {
+		if f.Source == Host && f.dataIsLost() && !slices.Contains(labels, f.Member) {
+			labels = append(labels, f.Member)
+		}
+	}
 	return len(labels)
 }
 
@@ -121,7 +141,31 @@ func (s *Situation) tooManyWithoutData() bool {
 	return known && 2*s.withoutData() >= voters
 }
 
-func (s *Situation) voters() cluster.Opt[int] { return cmp.Or(s.Verdict.Voters, s.Logs.Voters) }
+func (s *Situation) voters() cluster.Opt[int] {
+	var stored cluster.Opt[int]
+	if s.Host != nil && len(s.Host.Members) > 0 {
+		stored = s.Host.Members[0].Voters()
+	}
+	return cmp.Or(s.Verdict.Voters, stored, s.Logs.Voters)
+}
+
+// setAside puts the commands that stop a member of this host and move its data away before one that adds it again.
+func (s *Situation) setAside(label, add string) []string {
+	m := s.onThisHost(label)
+	if m == nil || !m.Site.Known() || m.Site.DataDir == "" {
+		return []string{add}
+	}
+
+	s.usedSite = true
+	return slices.Concat(m.Site.Stop(), []string{platform.MoveAway(m.Site.DataDir), add, "# While that waits, give etcd the flags that it prints, and:"}, m.Site.Start())
+}
+
+func (s *Situation) peerURLsOf(label string) string {
+	if m := s.onThisHost(label); m != nil && m.Settings.Value("initial-advertise-peer-urls") != "" {
+		return display.ShellQuote(m.Settings.Value("initial-advertise-peer-urls"))
+	}
+	return "URL"
+}
 
 // hasLostData reports whether it is of no use to start that member again.
 func (s *Situation) hasLostData(member string) bool {
@@ -136,6 +180,9 @@ func (f Finding) dataIsLost() bool {
 // nameOf returns a member for a command. The label of a log may be a host or a file, which etcd does not know.
 func (s *Situation) nameOf(label string) string {
 	name := s.Logs.writer(label).Name
+	if m := s.onThisHost(label); m != nil {
+		name = m.InUse().Value("name")
+	}
 	if m := s.member(label); m != nil {
 		name = cluster.Listed(s.Verdict.List, m.ID).Name
 	}

@@ -153,7 +153,7 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	if len(down) > 1 {
 		text = "While members are down and not removed, etcd may refuse new members. On the hosts of " + display.List(down)
 	}
-	return do(text+", check whether the process has stopped, and why:", "systemctl status etcd", explainLastLines, "df -h")
+	return []display.Step{s.lookAtMember(text+", check whether the process has stopped, and why:", "df -h")}
 }
 
 // startOrRemove says what a member that has never started costs, which depends on its role.

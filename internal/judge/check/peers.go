@@ -187,7 +187,7 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 		return do(onHost(f.Member)+", check that it has this address, and that no firewall there or on the way blocks the peer port:",
 			"ip -brief address", "nft list ruleset")
 	case m != nil && !m.Started:
-		return do(onHost(f.Member)+", check whether etcd runs, and whether --listen-peer-urls has this address:", "systemctl status etcd", explainLastLines)
+		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd runs, and whether --listen-peer-urls has this address:")}
 	}
 	return do(onHost(f.Member)+", compare the addresses at which etcd listens with its peer URL:", "ss -ltnp")
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -227,6 +228,10 @@ func findEvenVoters(s *search) {
 }
 
 func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
+	if s.Host != nil && len(s.Configured) == 1 && slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Source == Host && f.showsWhyItStopped() }) {
+		return nil
+	}
+
 	steps, failed := mendHandshakes(s), s.Verdict.Failed
 	foreign := func(f cluster.EndpointFailure) bool {
 		return f.Failure.Reason == cluster.ReasonInvalid || f.Failure.Reason == cluster.ReasonUnimplemented
@@ -238,8 +243,7 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 			"They use port 2379; port 2380 is for other members, and 2381 often has only metrics."))
 	}
 	if (len(failed) == 0 || slices.ContainsFunc(failed, silent)) && !s.logsShowWhyAllStopped() {
-		steps = append(steps, display.Do("Find out whether the network or etcd is down. On the members' hosts:",
-			"systemctl status etcd", explainLastLines, "crictl ps -a --name etcd"))
+		steps = append(steps, s.lookAtMember("Find out whether the network or etcd is down. On the members' hosts:"))
 	}
 	return steps
 }
@@ -265,7 +269,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	repair := display.Do("If members are lost for good, this prints how to continue with those that are left. It changes nothing:",
 		s.ctl("repair quorum"))
 
-	down := slices.DeleteFunc(votersDown(&s.Verdict), s.hasLostData)
+	down := slices.DeleteFunc(votersDown(&s.Verdict), func(label string) bool { return s.hasLostData(label) || s.onThisHost(label) != nil })
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about their data say how to go on.
@@ -273,8 +277,8 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 		return []display.Step{look, repair}
 	}
 
-	start := display.Do("Start the missing members ("+display.List(down)+") with their existing data. A leader is elected as soon as enough "+
-		"of them are back. Do not remove members, and do not use --force-new-cluster.", "systemctl start --no-block etcd", "journalctl -u etcd -n 100")
+	start := s.where().Do("Start the missing members ("+display.List(down)+") with their existing data. A leader is elected as soon as enough "+
+		"of them are back. Do not remove members, and do not use --force-new-cluster.", platform.Site.Resume)
 	return []display.Step{start, look, repair}
 }
 
@@ -288,9 +292,9 @@ func votersDown(v *cluster.Verdict) (labels []string) {
 	return labels
 }
 
-func addOrForget(*Situation, Finding) []display.Step {
+func addOrForget(s *Situation, _ Finding) []display.Step {
 	return []display.Step{
-		display.Do("If a member should run at that endpoint, find out on its host why it does not:", "systemctl status etcd", explainLastLines),
+		s.lookAtMember("If a member should run at that endpoint, find out on its host why it does not:"),
 		display.Do("Then add it to the cluster, as the runbook describes. If none should run there, take the endpoint out of the configuration."),
 	}
 }
@@ -305,6 +309,9 @@ func spareTheRest(s *Situation, _ Finding) []display.Step {
 // logsShowWhyAllStopped reports whether there is a log for each endpoint that shows why its member does not run.
 func (s *Situation) logsShowWhyAllStopped() bool {
 	stopped := map[string]bool{}
+	for _, label := range s.membersWith(MemberStopped) {
+		stopped[label] = true
+	}
 	for _, f := range s.Logs.Findings {
 		if f.ID.Has(Stops) && f.Severity == cluster.Critical && !f.over() {
 			stopped[f.Member] = true

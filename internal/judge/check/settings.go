@@ -38,7 +38,7 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: VariableConflicts, Meaning: "A setting of a member is both a flag and an environment variable.",
-		Steps: fixed("Remove the flag or the variable in that line. A unit often reads variables from a file:", "systemctl cat etcd"),
+		Steps: fixed("Remove the flag or the variable in that line. A unit often reads variables from a file."),
 	},
 	{
 		ID: ConfigFileUnreadable, Meaning: "The configuration file of a member is missing, or is not the YAML that etcd expects.",

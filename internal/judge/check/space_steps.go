@@ -65,9 +65,9 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		case d.Ample() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
 		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
-			own = append(own, survey.RaiseQuota(d))
+			own = append(own, survey.RaiseQuota(d, s.where()))
 		case d.Learner:
-			own = append(own, space.ShrinkLearner(d))
+			own = append(own, space.ShrinkLearner(d, s.where()))
 		}
 	}
 

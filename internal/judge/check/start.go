@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
 // Start is about why a member does not start, or stops, although its data and its settings are in order.
@@ -39,14 +40,23 @@ const (
 	Crashed               ID = "crashed"
 )
 
-// whenStopped is what follows if a member does not run.
-var whenStopped = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
+// These follow if a member does not run.
+var (
+	whenNotRunning = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
+	whenStopped    = append([]ID{MemberStopped}, whenNotRunning...)
+)
 
-// stopping completes entries that a log shows, and that keep a member from running.
+// stopping completes entries that keep a member from running. By default, a log shows them.
 func stopping(traits Trait, runbook string, checks []Check) []Check {
 	for i := range checks {
 		c := &checks[i]
-		c.Needs, c.Traits, c.Explains, c.Steps = inLog, c.Traits|traits|Stops, slices.Concat(whenStopped, c.Explains), unlessStarted(c.Steps)
+		c.Traits, c.Explains, c.Steps = c.Traits|traits|Stops, slices.Concat(whenStopped, c.Explains), unlessStarted(c.Steps)
+		switch {
+		case slices.Contains(seenOnHost, c.ID):
+			c.Needs = []Source{Log, Host}
+		case c.Needs == nil:
+			c.Needs = inLog
+		}
 		if c.Runbook == "" {
 			c.Runbook = runbook
 		}
@@ -57,7 +67,7 @@ func stopping(traits Trait, runbook string, checks []Check) []Check {
 // unlessStarted keeps users from repairing a member that runs again.
 func unlessStarted(steps func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
-		if f.Remark {
+		if f.Remark && f.Source == Log {
 			return do("Nothing, if its cause has been removed. Otherwise it may come back: see the runbook.")
 		}
 		return steps(s, f)
@@ -161,8 +171,12 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	},
 	{
 		ID: Killed, Meaning: "The process of a member was killed, and the log does not name the sender.", Runbook: "EtcdMemberRestarting",
-		Steps: fixed("On its host, see whether the kernel killed it for lack of memory, or systemd after a timeout:",
-			"journalctl -k --grep=oom", "systemctl status etcd"),
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			return []display.Step{s.where().Do("On its host, see whether the kernel killed it for lack of memory, or what starts it after a timeout:",
+				func(site platform.Site) []string {
+					return append([]string{"journalctl -k --grep=oom"}, site.Status()...)
+				})}
+		},
 	},
 	{
 		ID: Crashed, Meaning: "A member has stopped with an error that has no entry of its own.", Runbook: "EtcdMemberRestarting", Steps: afterCrash,

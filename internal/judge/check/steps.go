@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Situation is all that steps may depend on. For a log alone, most of it is empty.
@@ -18,21 +19,26 @@ type Situation struct {
 	Ctl    string         // the start of a command line of ctl for the cluster
 
 	Logs Logs
+	Host *host.Host // nil unless this machine was looked at
 
 	findings []Finding
+	site     platform.Site
+	usedSite bool // by the steps of the current finding
 }
 
 // Advise returns the findings with their steps and runbooks.
 func Advise(findings []Finding, s Situation) []Finding {
-	s.findings = findings
+	s.findings, s.site = findings, s.Config.SiteOf(s.clues()...)
 	advised := make([]Finding, len(findings))
 	for i, f := range findings {
 		c := f.ID.Check()
 		f.Runbook = cmp.Or(f.Runbook, RunbookURL(c.Runbook))
 		f.Figures = slices.Concat([]string{}, f.Figures, knownDefects(f, findings))
 
-		f.Steps = []display.Step{}
-		if c.Steps != nil {
+		f.Steps, s.usedSite = []display.Step{}, false
+		if f.mend != nil {
+			f.Steps = append(f.Steps, f.mend...)
+		} else if c.Steps != nil {
 			f.Steps = append(f.Steps, c.Steps(&s, f)...)
 		} else if name := RunbookName(c.Runbook); name != "" {
 			f.Steps = do("Follow the runbook:", showRunbook+name)
@@ -41,6 +47,9 @@ func Advise(findings []Finding, s Situation) []Finding {
 			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
 		}
 
+		if s.usedSite {
+			f.caveat = s.site.Caveat()
+		}
 		if f.Figures == nil {
 			f.Figures = []string{}
 		}
@@ -56,8 +65,9 @@ const showRunbook = "etcd-monitor render runbook "
 func Plan(findings []Finding) []display.Step {
 	steps := []display.Step{}
 	var runbooks []string
+	caveat := ""
 	for _, f := range findings {
-		steps = withSteps(steps, f.Steps)
+		steps, caveat = withSteps(steps, f.Steps), cmp.Or(caveat, f.caveat)
 
 		name := RunbookName(f.ID.Check().Runbook)
 		if name != "" && !f.Remark && !slices.Contains(runbooks, showRunbook+name) {
@@ -65,9 +75,8 @@ func Plan(findings []Finding) []display.Step {
 		}
 	}
 
-	if Uses(steps, "systemctl") {
-		steps = append(steps, display.Do("These commands are for an etcd that systemd starts. "+
-			"For kubeadm, k3s, RKE2, Talos, OpenShift, operators and containers, see "+docs.URL+"platforms.md"))
+	if caveat != "" {
+		steps = append(steps, display.Do(caveat))
 	}
 	if len(runbooks) > 0 {
 		steps = append(steps, display.Do("For the complete procedure, and what to avoid, read the runbook:", runbooks...))
@@ -122,11 +131,35 @@ func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monito
 // onHost begins a step that is taken where the member runs.
 func onHost(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 
-// These read the log of a member that systemd runs: that of the last minutes, and the end of it.
-const (
-	explainLog       = "journalctl -u etcd --since=-30min | etcd-monitor explain"
-	explainLastLines = "journalctl -u etcd -n 1000 | etcd-monitor explain"
-)
+// where returns the site of the members, for steps that depend on it.
+func (s *Situation) where() platform.Site {
+	s.usedSite = true
+	return s.site
+}
+
+// clues returns what the evidence has of paths and addresses, from which the platform may follow.
+func (s *Situation) clues() []string {
+	clues := slices.Clone(s.Logs.Paths)
+	for _, m := range s.Verdict.List {
+		clues = append(clues, m.PeerURLs...)
+	}
+	return clues
+}
+
+// lookAtMember returns a step that shows whether a member runs, and what it has logged last.
+func (s *Situation) lookAtMember(text string, more ...string) display.Step {
+	return s.where().Do(text, func(site platform.Site) []string {
+		if !site.Known() {
+			return site.Status() // That reads the log and looks at the disk, too.
+		}
+		return slices.Concat(site.Status(), site.Log(), more)
+	})
+}
+
+// readLog returns a step that explains the log of a member.
+func (s *Situation) readLog(text string) []display.Step {
+	return []display.Step{s.where().Do(text, platform.Site.Log)}
+}
 
 // askMembers leads from a log to the state of the cluster now.
 const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"

@@ -43,6 +43,10 @@ func explains(cause, effect *Finding) bool {
 	switch {
 	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
 		return false
+	case cause.Source == Host && !cause.showsWhyItStopped():
+		return false // It is about the next start.
+	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
+		return false
 	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
 	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:

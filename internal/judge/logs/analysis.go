@@ -18,11 +18,15 @@ import (
 	"io"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
 // Analysis collects what the logs of a cluster show.
 type Analysis struct {
+	// Site is what starts the members, for the steps. By default, the logs may show it.
+	Site platform.Site
+
 	now    time.Time
 	inputs []Input
 

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -46,6 +48,7 @@ func explainedByStops(f Finding, urgent []Finding) bool {
 func (a *Analysis) evidence(found []Finding) check.Logs {
 	l := check.Logs{Voters: a.members.voters()}
 	for _, m := range a.members.distinct() {
+		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
 		l.Members = append(l.Members, check.LoggedMember{
 			Label: m.label, ID: printable(m.id), Name: printable(m.name), ClusterID: printable(m.clusterID), Version: printable(m.version),
 		})
@@ -58,14 +61,14 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 
 // conclude returns the findings in the order of the verdict and with their steps, the remarks on the
 // releases, and the plan.
-func conclude(found []Finding, l check.Logs) (concluded []Finding, versions []check.Finding, plan []display.Step) {
+func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
 	var running []check.Running
 	for _, m := range l.Members {
 		running = append(running, check.Running{Member: m.Label, Version: m.Version})
 	}
 
 	all := slices.Concat(check.Conclude(l.Findings), check.Conclude(check.OfReleases(running, check.Log)))
-	all = check.Advise(all, check.Situation{Logs: l})
+	all = check.Advise(all, check.Situation{Logs: l, Config: config.Cluster{Site: site}})
 	faults, _ := check.Split(all)
 	plan = check.Plan(faults)
 

@@ -15,10 +15,17 @@ func (m *member) learn(e *etcdlog.Entry) {
 	switch string(e.Message) {
 	case "Running: ":
 		m.name = cmp.Or(nameAtStart(e), m.name)
+		if match := pathFlag.FindSubmatch(e.Raw("args")); match != nil {
+			m.paths[1] = clip(match[1])
+		}
 
 	case "starting an etcd server":
 		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(clip(e.Text("etcd-version")), m.version)
-		m.voters = cmp.Or(m.voters, membersIn(e.Text("initial-cluster")))
+		m.voters, m.paths[0] = cmp.Or(m.voters, membersIn(e.Text("initial-cluster"))), clip(e.Text("data-dir"))
+
+	case "starting with client TLS":
+		certificate, _, _ := bytes.Cut(bytes.TrimPrefix(e.Text("tls-info"), []byte("cert = ")), []byte(","))
+		m.paths[1] = clip(certificate)
 
 	case "published local member to cluster through raft":
 		_, published, _ := bytes.Cut(e.Text("local-member-attributes"), []byte("Name:"))
@@ -31,7 +38,10 @@ func (m *member) learn(e *etcdlog.Entry) {
 	}
 }
 
-var nameFlag = regexp.MustCompile(`"--?name(?:=|", ?")([^"]+)"`)
+var (
+	nameFlag = regexp.MustCompile(`"--?name(?:=|", ?")([^"]+)"`)
+	pathFlag = regexp.MustCompile(`"--?(?:cert|config)-file(?:=|", ?")([^"]+)"`)
+)
 
 // nameAtStart returns the name with which a process begins. Its arguments come first, and are all
 // that a member logs if it rejects its settings.

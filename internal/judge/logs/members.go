@@ -26,10 +26,11 @@ const someMember = "a member"
 type member struct {
 	id, name, version string // empty until a line has them
 	clusterID         string
-	voters            int     // the most in any configuration; 0 if it has logged none
-	source, file      string  // source is in the prefix of its lines
-	same              *member // set if it has turned out to be an earlier one, as with rotated logs
-	label             string  // set when all logs have been read
+	paths             [2]string // of its data and its certificate
+	voters            int       // the most in any configuration; 0 if it has logged none
+	source, file      string    // source is in the prefix of its lines
+	same              *member   // set if it has turned out to be an earlier one, as with rotated logs
+	label             string    // set when all logs have been read
 
 	mixed  bool // lines of other members may have been taken for its own
 	parted bool // since the last line with its ID, the log of another process may have begun

@@ -109,7 +109,7 @@ func (a *Analysis) Report() (Report, error) {
 
 	found := a.findings()
 	r.Evidence = a.evidence(slices.Concat(found, a.knownWarnings()))
-	r.Findings, r.Versions, r.Steps = conclude(found, r.Evidence)
+	r.Findings, r.Versions, r.Steps = conclude(found, r.Evidence, a.Site)
 	r.Findings, r.Versions = r.Findings[:min(len(found), shownFindings)], append([]check.Finding{}, r.Versions...)
 
 	r.Timeline = a.reportTimeline()

@@ -3,8 +3,10 @@ package space
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -37,31 +39,28 @@ func (d Database) Usage() string {
 
 // ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
 // new file, which etcd could not open if it stayed root's.
-func ShrinkLearner(d Database) display.Step {
-	return display.Step{
-		Text: d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. " +
-			"On its host, with its data directory in place of /var/lib/etcd:",
-		Commands: []string{
-			"systemctl stop etcd", "etcdutl defrag --data-dir=/var/lib/etcd",
-			"chown -R --reference=/var/lib/etcd /var/lib/etcd", "systemctl start etcd",
-		},
-	}
+func ShrinkLearner(d Database, site platform.Site) display.Step {
+	text := d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. " +
+		"On its host, with its data directory in place of " + site.Data() + ":"
+
+	return site.Do(text, func(site platform.Site) []string {
+		dir := display.ShellQuote(site.Data())
+		return slices.Concat(site.Stop(), []string{"etcdutl defrag --data-dir=" + dir, "chown -R --reference=" + dir + " " + dir}, site.StartAndWait())
+	})
 }
 
 // RaiseQuota says how to give a member the quota of the others.
-func (s Survey) RaiseQuota(d Database) display.Step {
+func (s Survey) RaiseQuota(d Database, site platform.Site) display.Step {
 	other := s.Largest()
 	flag, has := fmt.Sprintf("%.0f", other.Quota), display.Bytes(other.Quota)
 	if math.IsInf(other.Quota, 1) {
 		flag, has = "-1", "no limit"
 	}
-	return display.Step{
-		Text: fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
-			"Give etcd on the host of %s the flag --quota-backend-bytes=%s, which needs a restart. %s "+
-			"Restart it while the other members are healthy:",
-			d.Usage(), other.Label, has, d.Label, flag, QuotaInFile),
-		Commands: []string{"systemctl restart etcd"},
-	}
+	text := fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
+		"Give etcd on the host of %s the flag --quota-backend-bytes=%s, which needs a restart. %s "+
+		"Restart it while the other members are healthy:",
+		d.Usage(), other.Label, has, d.Label, flag, QuotaInFile)
+	return site.Do(text, platform.Site.Restart)
 }
 
 // Returning says what to expect of a member that is down while the alarm is disarmed.

@@ -47,9 +47,9 @@ func (r Report) forPeople() display.Report {
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.why(faults), r.nextSteps(faults),
+			r.found(), r.why(faults), r.nextSteps(faults),
 			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r),
-			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(remarks), r.upgradeSection(), r.logSection(),
+			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(remarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
@@ -26,7 +27,8 @@ type Input struct {
 	Compared    bool
 	HashFailure string
 
-	Logs check.Logs // what the logs that the user has named show
+	Logs check.Logs // what the logs show that the user has named, or that are on this host
+	Host *host.Host // nil unless this machine was looked at
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -59,6 +61,7 @@ type Report struct {
 	Next                  []display.Step   `json:"next"`
 	Advice                []display.Step   `json:"advice"`              // on what does not change the health
 	LogNotes              []string         `json:"log_notes,omitempty"` // what was read of the logs
+	Host                  *Host            `json:"host,omitempty"`
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -99,9 +102,14 @@ func New(in Input) Report {
 		more = append(more, check.NotCompared(r.Data.Failure))
 	}
 	health := v.Health.With(more...)
+	if in.Host != nil {
+		health, r.Host = v.Health.OnHost(in.Host, e, more), hostOf(in)
+	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
 
-	r.Findings = check.Advise(health.Findings, check.Situation{Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs})
+	r.Findings = check.Advise(health.Findings, check.Situation{
+		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host,
+	})
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
 	r.addLists()
 
@@ -130,6 +138,9 @@ func certificatesOf(v *fleet.View) []Certificate {
 	all := []Certificate{}
 	for _, c := range v.Certificates {
 		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
+		if strings.HasPrefix(where, host.Pinned) {
+			where = "a file of its process"
+		}
 		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
 	}
 

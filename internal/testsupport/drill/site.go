@@ -83,7 +83,7 @@ func (s *Site) openShell() {
 	etcdtest.OK(s.T, err)
 
 	path := strings.Join([]string{exporter, clients, os.Getenv("PATH")}, string(os.PathListSeparator))
-	s.env = []string{"PATH=" + path, "HOME=" + s.Dir, "TMPDIR=" + os.TempDir(), "LC_ALL=C"}
+	s.env = []string{"PATH=" + path, "HOME=" + s.Dir, "TMPDIR=" + os.TempDir(), "LC_ALL=C", "ETCD_MONITOR_PLATFORM=systemd"}
 	s.connect()
 }
 

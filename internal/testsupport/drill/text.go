@@ -91,7 +91,6 @@ var stepNumber = regexp.MustCompile(`(?m)^# \d+\. `)
 func Steps(output string) []Step {
 	var steps []Step
 	for _, part := range stepNumber.Split(output, -1)[1:] {
-		part, _, _ = strings.Cut(part, "# With kubeadm, instead:")
 		text, script, _ := strings.Cut(part, "\n")
 		steps = append(steps, Step{text, split(script)})
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -63,7 +64,7 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 	}
 
 	stop, start := "On the machine of every member, stop etcd and move any old data away.", "On every machine, start etcd. "
-	pods := []string{"etcd"}
+	var pods []string
 	if r.Bump {
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), and its encryption configuration if it had one: the backup has none of them. " +
@@ -89,7 +90,7 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 // Replacing returns the commands that restore one member while its old data is still in place.
 // That moves only if the restore has succeeded.
 func (r Restore) Replacing(m backup.Member) []string {
-	return r.staged(m, "{ "+ops.MoveAway(r.DataDir)+"; }")
+	return r.staged(m, "{ "+platform.MoveAway(r.DataDir)+"; }")
 }
 
 // staged returns the commands that restore a member below its data directory, run makeRoom, and move

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+// onHost is what this machine shows of one cluster.
+type onHost struct {
+	*host.Host
+
+	found bool   // the way to the cluster is that of a member here, and not the default
+	ctl   string // how a command of ctl reaches the cluster; "" if it is not by --local
+	logs  check.Logs
+	read  []*host.Member // whose logs these are
+}
+
+// lookAtHost returns the configuration with the clusters of this host, and what that shows of each, unless the
+// user has named an endpoint.
+func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.File, map[string]*onHost) {
+	if file.NamesEndpoints() {
+		return file, nil
+	}
+	base, here := file.Clusters()[0], local.Look(ctx)
+
+	// Scripts rely on what our releases said about the default endpoint.
+	hosts, there := here.Clusters(), here.MemberAt(host.DefaultSocket)
+	plain := there != nil && strings.HasPrefix(there.Connection.Endpoint, "http:")
+	if plain && !base.TLS.Enabled || cli.DefaultAnswers(ctx, base.TLS.Enabled) {
+		only := here.Running(there)
+		only.NoEtcd, only.Denied = "", nil
+		if there != nil && base.Site.Name == "" {
+			base.Site = there.Site
+		}
+		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: {Host: only}}
+	}
+	if len(hosts) == 0 {
+		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
+	}
+
+	clusters, byName := host.Reach(hosts, base), map[string]*onHost{}
+	for i, c := range clusters {
+		h := &onHost{Host: hosts[i], found: true}
+		if m := h.Members[0]; !m.Foreign && !m.InContainer && s.file == "" && !s.overridesConnection() {
+			h.ctl = "etcd-monitor ctl --local"
+			if len(clusters) > 1 {
+				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
+			}
+		}
+		byName[c.Name] = h
+	}
+	return file.WithClusters(clusters), byName
+}
+
+// nothingRuns reports whether there is no point in watching, because the host has no member that could answer.
+func (h *onHost) nothingRuns() bool {
+	if len(h.Members) == 0 {
+		return h.NoEtcd != "" || len(h.Denied) > 0
+	}
+	return !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil })
+}
+
+// searchFurther reads the logs of the members that do not serve. If one does not run, and neither its files nor
+// its log show why, it searches all of its data.
+func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
+	for i, m := range h.Members {
+		serves := func(live cluster.Member) bool {
+			return live.Label == m.Name() && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up))
+		}
+		if slices.ContainsFunc(v.Members, serves) || slices.Contains(h.read, m) {
+			continue
+		}
+
+		m = local.Again(ctx, h.Host, m) // It may have been in one of its short lives between two crashes.
+		h.Members[i], h.read = m, append(h.read, m)
+		report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, m)
+		if err != nil {
+			h.Notes = append(h.Notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
+		}
+		h.logs = h.logs.WithOwn(report.Evidence, m.Name())
+		m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
+
+		if m.Process == nil && !check.StopsOnHost(h.Host, m, time.Now()) && !h.logs.ShowWhyItStopped(m.Name()) {
+			if err := local.Scan(ctx, m); err != nil {
+				h.Notes = append(h.Notes, err.Error()+".")
+			}
+		}
+	}
+}
+
+// logOf returns what the logs of members of this host show.
+func logOf(ctx context.Context, analysis *logs.Analysis, amount local.Amount, members ...*host.Member) (logs.Report, error) {
+	var failure error
+	read := 0
+	for _, m := range members {
+		excerpts, err := local.ReadLog(ctx, m, amount)
+		failure = cmp.Or(failure, err)
+		for _, e := range excerpts {
+			failure, read = cmp.Or(analysis.Read(e.Name, bytes.NewReader(e.Text)), failure), read+1
+		}
+	}
+	if read == 0 {
+		return logs.Report{}, cmp.Or(failure, errNoLog)
+	}
+
+	report, err := analysis.Report()
+	if err != nil {
+		return logs.Report{}, errors.New("it has no line of etcd")
+	}
+	return report, failure
+}
+
+var errNoLog = errors.New("none was found, or it is empty")

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+)
+
+func addRenderConfig(parent *kingpin.CmdClause) verb {
+	cmd := parent.Command("config", "Print a configuration for the etcd on this host, for a permanent installation.")
+	s := addSiteSettings(cmd, "etcd.name", "etcd.platform", "storage.path")
+	s.addLocal(cmd)
+
+	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
+		if !s.local {
+			return nil, cli.UsageError(errors.New("--local is required. For an etcd on another host, begin with config.example.yaml"))
+		}
+		file, err := s.use(ctx, stderr)
+		if err != nil {
+			return nil, err
+		}
+		return config.Render(file), nil
+	})
+}

@@ -1,0 +1,22 @@
+package display
+
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// ShellQuote quotes a string for a shell. Names and URLs in printed commands are
+// untrusted input from members.
+func ShellQuote(s string) string {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:,@%+=", r)
+	}
+	if s != "" && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
+		return s
+	}
+	if textfile.Visible(s) != s {
+		return "$'" + textfile.Visible(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(s)) + "'"
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

@@ -1,0 +1,161 @@
+package platform
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// Site is a platform with the paths of one member. What is empty has the default of the platform, and
+// the zero Site is an unknown platform.
+type Site struct {
+	Name                    Name
+	Unit, Manifest, DataDir string
+}
+
+// Hint belongs to steps that are printed for an unknown platform.
+const Hint = "It is not known what starts etcd. With --platform, these steps have its commands: see " +
+	"https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md"
+
+// Known reports whether the platform is known.
+func (s Site) Known() bool { return s.Name.row() != &unknown }
+
+// Title returns the name of the platform for a sentence; "" if it is unknown.
+func (s Site) Title() string { return s.Name.row().Title }
+
+// Caveat says how far the steps can be trusted; "" if our tests run them.
+func (s Site) Caveat() string {
+	switch p := s.Name.row(); {
+	case !s.Known():
+		return Hint
+	case !p.WasRun:
+		return "The steps for " + p.Title + " follow its source and manual, and have never been run by us. Compare them with the manual of your version."
+	}
+	return ""
+}
+
+// Data returns the data directory.
+func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, UsualDataDir) }
+
+// Configure says where flags belong; "" if that is unknown.
+func (s Site) Configure() string { return s.Name.row().Configure }
+
+// Status returns the commands that show whether the member runs.
+func (s Site) Status() []string { return s.fill(s.Name.row().Status) }
+
+// Log returns the commands that explain the log of the member.
+func (s Site) Log() []string { return s.fill(s.Name.row().Log) }
+
+// Stop returns the commands that stop the member, and keep it stopped. Static pods beside it are
+// named without .yaml.
+func (s Site) Stop(otherPods ...string) []string { return s.fill(s.Name.row().Stop, otherPods...) }
+
+// Start returns the commands that undo Stop. They do not wait for the member.
+func (s Site) Start(otherPods ...string) []string { return s.fill(s.Name.row().Start, otherPods...) }
+
+// StartAndWait is Start for a member that needs no other one to become ready.
+func (s Site) StartAndWait() []string {
+	commands := s.Start()
+	for i := range commands {
+		commands[i] = strings.Replace(commands[i], "systemctl start --no-block", "systemctl start", 1)
+	}
+	return commands
+}
+
+// Resume returns the commands that start a member which has ended by itself.
+func (s Site) Resume() []string {
+	if p := s.Name.row(); p.Resume != nil {
+		return s.fill(p.Resume)
+	}
+	return s.Start()
+}
+
+// Reload returns the commands that make a changed definition count at the next start.
+func (s Site) Reload() []string { return s.fill(s.Name.row().Reload) }
+
+// Renew returns the commands that issue the certificates of the member again; none if the platform does not.
+func (s Site) Renew() []string { return s.fill(s.Name.row().Renew) }
+
+// Restart returns the commands that stop and start the member.
+func (s Site) Restart() []string {
+	if stop := s.Stop(); slices.Equal(stop, s.fill([]string{"systemctl stop {unit}"})) {
+		return s.fill([]string{"systemctl restart {unit}"})
+	}
+	return slices.Concat(s.Stop(), s.Start())
+}
+
+// StartForced returns the commands that start the stopped member once with --force-new-cluster, and those
+// that take the flag away when it has started.
+func (s Site) StartForced() (start, afterwards []string) {
+	const variable = "ETCD_FORCE_NEW_CLUSTER"
+	switch p := s.Name.row(); {
+	case p.Manifest != "":
+		return s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`}), s.Start()
+	case p.Unit != "":
+		return slices.Concat([]string{"systemctl set-environment " + variable + "=true"}, s.StartAndWait(),
+			[]string{"systemctl unset-environment " + variable}), nil
+	}
+	return []string{"# Start etcd with --force-new-cluster, and see to it that the next start does not have this flag."}, nil
+}
+
+// Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.
+func (s Site) Restore(file string) (_ display.Step, ok bool) {
+	return s.own(s.Name.row().Restore, file)
+}
+
+// Recover is like Restore, for going on from the data of one member after the quorum is lost.
+func (s Site) Recover() (_ display.Step, ok bool) { return s.own(s.Name.row().Recover, "") }
+
+// Replace is like Restore, for replacing a member while the others have a quorum.
+func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, "") }
+
+func (s Site) own(step display.Step, file string) (display.Step, bool) {
+	return display.Do(step.Text, s.replace(step.Commands, "{file}", display.ShellQuote(file))...), step.Text != ""
+}
+
+// Do returns a step with the commands for this site. If its platform is unknown, JSON has those
+// for systemd, as it had in our releases.
+func (s Site) Do(text string, commands func(Site) []string) display.Step {
+	step := display.Do(text, commands(s)...)
+	if !s.Known() {
+		step.Released = commands(Site{Name: Systemd, DataDir: s.DataDir})
+	}
+	return step
+}
+
+func (s Site) fill(commands []string, otherPods ...string) []string {
+	manifest := cmp.Or(s.Manifest, s.Name.row().Manifest)
+	active, parked := []string{manifest}, []string{"/root/" + path.Base(manifest)}
+	for _, pod := range otherPods {
+		active, parked = append(active, path.Dir(manifest)+"/"+pod+".yaml"), append(parked, "/root/"+pod+".yaml")
+	}
+	return s.replace(commands, "{manifest}", quoted(active...), "{parked}", quoted(parked...), "{manifests}", quoted(path.Dir(manifest)))
+}
+
+// replace fills in all names in one pass, so that a path with braces stays what it is.
+func (s Site) replace(commands []string, more ...string) (filled []string) {
+	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{db}", quoted(path.Dir(s.Data())))...)
+	for _, command := range commands {
+		filled = append(filled, names.Replace(command))
+	}
+	return filled
+}
+
+func quoted(words ...string) string {
+	all := make([]string, len(words))
+	for i, word := range words {
+		all[i] = display.ShellQuote(word)
+	}
+	return strings.Join(all, " ")
+}
+
+// MoveAway returns the command that empties a data directory. The old data get a new directory each
+// time, so that a second attempt neither fails nor replaces those of the first.
+func MoveAway(dataDir string) string {
+	data, old := display.ShellQuote(dataDir+"/member"), display.ShellQuote(dataDir+".old.XXXX")
+	return fmt.Sprintf(`[ ! -e %s ] || mv %s "$(mktemp -d %s)"`, data, data, old)
+}

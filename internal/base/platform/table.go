@@ -1,0 +1,187 @@
+package platform
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// UsualDataDir is where most platforms keep the data.
+const UsualDataDir = "/var/lib/etcd"
+
+const findOnHost = "sudo etcd-monitor diagnose"
+
+// unknown has only what is right everywhere.
+var unknown = Platform{
+	DataDir: UsualDataDir,
+	Status:  []string{findOnHost}, Log: []string{"sudo etcd-monitor explain"},
+	Stop: []string{"# Stop etcd, and wait until it has ended."}, Start: []string{"# Start etcd."},
+}
+
+var table = []Platform{
+	underSystemd(Platform{
+		Name: Systemd, Title: "systemd", WasRun: true, DataDir: UsualDataDir,
+		Recognised: "a unit that runs a program named etcd, with its drop-ins and files of variables",
+		Configure:  "Flags are in the unit, in a file of variables that it names, or in the file of --config-file.",
+	}),
+	underSystemd(Platform{
+		Name: Debian, Title: "Debian's package", WasRun: true, DataDir: "/var/lib/etcd/default",
+		Recognised: "a unit that reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)|^/etc/default/etcd$`),
+		Configure: "Flags are variables in /etc/default/etcd.",
+	}),
+	{
+		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: "/etc/kubernetes/manifests/etcd.yaml", DataDir: UsualDataDir,
+		Recognised: "a static pod that runs etcd", sign: regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
+		Status: []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
+		Stop:  []string{"mv {manifest} /root", "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
+		Renew: []string{
+			"# For the same addresses and keys that are intact:", "kubeadm certs renew etcd-server", "kubeadm certs renew etcd-peer",
+			"kubeadm certs renew etcd-healthcheck-client", "kubeadm certs renew apiserver-etcd-client",
+			"# Otherwise, move that certificate and its key away, and run this with the --config of the cluster:",
+			"kubeadm init phase certs etcd-server", "kubeadm init phase certs etcd-peer",
+		},
+		Configure: "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
+	},
+	underSystemd(Platform{
+		Name: Kubespray, Title: "kubespray", DataDir: UsualDataDir,
+		Recognised: "a unit with certificates in /etc/ssl/etcd/ssl", sign: regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
+		Configure: "Flags are in /etc/etcd.env, which Ansible overwrites: set them in the inventory, too, as in etcd_extra_vars.",
+	}),
+	{
+		Name: KOps, Title: "kOps", sign: regexp.MustCompile(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
+		Status: []string{"crictl ps -a --name etcd-manager"}, Log: []string{"etcd-monitor explain /var/log/etcd.log"},
+		Stop: []string{"# Stop etcd-manager, which runs etcd."}, Start: []string{"# Start etcd-manager, which runs etcd."},
+		Configure: "Flags are variables under manager and env of the entry in etcdClusters. Update the cluster, and roll the control plane.",
+		Restore:   kopsRestore, Recover: kopsRestore,
+		Replace: display.Do("etcd-manager adds and removes members: replace the machine, and do not change the member list yourself."),
+	},
+	rancher(Platform{
+		Name: K3s, Title: "k3s", Unit: "k3s",
+		Recognised: "the unit or the process of a server, and the files in its data directory",
+		Log:        []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}, Stop: []string{"systemctl stop {unit}"},
+	}),
+	rancher(Platform{
+		Name: RKE2, Title: "RKE2", Unit: "rke2-server",
+		Recognised: "the static pod in its data directory",
+		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
+		Stop:       []string{"systemctl stop {unit}", "rke2-killall.sh"},
+	}),
+	{
+		Name: RKE1, Title: "RKE1", DataDir: UsualDataDir,
+		Recognised: "the running container, with certificates in /etc/kubernetes/ssl", sign: regexp.MustCompile(`^/etc/kubernetes/ssl/kube-etcd-`),
+		Status: []string{"docker ps -a --filter name=etcd"}, Log: []string{"docker logs etcd 2>&1 | etcd-monitor explain"},
+		Stop: []string{"docker stop etcd"}, Start: []string{"docker start etcd"},
+		Configure: "Flags are the extra_args of the service etcd in cluster.yml. Apply them with rke up.",
+		Restore:   rke1Restore, Recover: rke1Restore,
+		Replace: display.Do("Take the node out of cluster.yml, apply that, and add it again in the same way:", "rke up"),
+	},
+	underSystemd(Platform{
+		Name: K0s, Title: "k0s", Unit: "k0scontroller", DataDir: "/var/lib/k0s/etcd",
+		Recognised: "the etcd that k0s has started, or the unit of a controller", sign: regexp.MustCompile(`^/var/lib/k0s/`),
+		Configure: "Flags are in spec.storage.etcd.extraArgs of the configuration of k0s.",
+		Restore:   k0sRestore, Recover: k0sRestore,
+		Replace: display.Do("Remove it on a controller that works, and join a new controller:", "k0s etcd leave --peer-address ADDRESS"),
+	}),
+	underSystemd(Platform{
+		Name: MicroK8s, Title: "MicroK8s", Unit: "snap.microk8s.daemon-etcd", DataDir: "/var/snap/microk8s/common/var/run/etcd",
+		Recognised: "the file of its arguments", sign: regexp.MustCompile(`^/var/snap/microk8s/`),
+		Configure: "Flags are in /var/snap/microk8s/current/args/etcd.",
+	}),
+	{
+		Name: Talos, Title: "Talos", DataDir: UsualDataDir, sign: regexp.MustCompile(`^/system/secrets/etcd/`),
+		Status: []string{"talosctl -n NODE service etcd"}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
+		Stop: []string{"# Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
+		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot one node after the other.",
+		Restore: display.Do("Reset every control-plane node, which erases all of its /var, with its local volumes. "+
+			"When the service etcd is Preparing on all of them, restore on one:",
+			talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
+		Recover: display.Do("Copy the database of a member that is left. Reset every control-plane node, which erases all of its /var, "+
+			"with its local volumes. When the service etcd is Preparing on all of them, restore on one:",
+			"talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
+			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
+		Replace: display.Do("Remove it, and reset its node, which erases all of its /var. It then joins as a learner:",
+			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
+	},
+	{
+		Name: OpenShift, Title: "OpenShift", Manifest: "/etc/kubernetes/manifests/etcd-pod.yaml", DataDir: UsualDataDir,
+		Recognised: "the static pod in the namespace openshift-etcd",
+		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
+		Status:     []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
+		Stop:  []string{"mv {manifest} /root", "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
+		Configure: "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
+		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+
+			"of the same cluster and patch release, in one directory:", "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
+		Recover: display.Do("Before 4.18, restore a backup. From then on, run this on the node with the latest data:",
+			"sudo -E /usr/local/bin/quorum-restore.sh"),
+		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
+	},
+	{
+		Name: Pod, Title: "a pod", DataDir: UsualDataDir, sign: regexp.MustCompile(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
+		Status: []string{"kubectl describe pod POD"}, Log: []string{"kubectl logs POD -c etcd | etcd-monitor explain"},
+		Stop:  []string{"# Stop its pod, and run the commands in another one that mounts its volume. Do not touch the etcd of the node."},
+		Start: []string{"# Start its pod."}, Configure: "Flags are in the StatefulSet, or in the object of the operator or chart that writes it.",
+	},
+	{
+		Name: Compose, Title: "Compose", DataDir: UsualDataDir,
+		Status: []string{"docker compose ps -a"}, Log: []string{"docker compose logs SERVICE | etcd-monitor explain"},
+		Stop: []string{"docker compose stop SERVICE"}, Start: []string{"docker compose up -d SERVICE"},
+		Configure: "Flags are in command or environment of the service. A restart does not apply them, but docker compose up does.",
+	},
+}
+
+// The kubelet doubles the wait after each crash, up to MaxContainerBackOff in pkg/kubelet/kubelet.go.
+var byKubelet = []string{"# If the kubelet runs, it starts etcd by itself: at once if the manifest has changed, otherwise within five minutes."}
+
+const talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
+
+var (
+	kopsRestore = display.Do("etcd-manager restores only its own backups. Do this for main and for events, restart its containers on all "+
+		"control-plane nodes, and delete the keys of former API servers below /registry/masterleases/:",
+		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main list-backups",
+		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
+	rke1Restore = display.Do("Restore a backup that is in /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
+	k0sRestore  = display.Do("k0s restores only an archive of k0s backup. Run this on a controller without data, start it, "+
+		"and join the others as new controllers:", "k0s restore ARCHIVE")
+)
+
+// underSystemd completes a platform whose etcd starts and stops with a unit.
+func underSystemd(p Platform) Platform {
+	if p.Unit == "" {
+		p.Unit = "etcd"
+	}
+
+	p.Status, p.Log = []string{"systemctl status {unit}"}, []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}
+	p.Stop, p.Reload = []string{"systemctl stop {unit}"}, []string{"systemctl daemon-reload"}
+	p.Start = []string{"systemctl start --no-block {unit}"} // A member is ready only when enough others run.
+	return p
+}
+
+// rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
+func rancher(own Platform) Platform {
+	name := string(own.Name)
+	p := underSystemd(own)
+	p.Log, p.Stop = own.Log, own.Stop
+	p.DataDir, p.sign = "/var/lib/rancher/"+name+"/server/db/etcd", regexp.MustCompile(`^/var/lib/rancher/`+name+`/`)
+	p.Configure = "Flags are in /etc/rancher/" + name + `/config.yaml, as in etcd-arg: ["quota-backend-bytes=8589934592"].`
+
+	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate", "systemctl start {unit}"}
+
+	reset := func(text, flags string) display.Step {
+		commands := append([]string{"# On every server:"}, p.Stop...)
+		return display.Do(text, append(commands,
+			"# On one, whose configuration must not have the key server:", strings.TrimSpace(name+" server --cluster-reset "+flags), "systemctl start {unit}",
+			"# On the others:", `mv {db} "$(mktemp -d {db}.old.XXXX)"`, "systemctl start {unit}")...)
+	}
+
+	// With S3 in its configuration, the server would look for the file in the bucket.
+	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd away, and repeat it:",
+		"--cluster-reset-restore-path={file} --etcd-s3=false")
+	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "")
+	p.Replace = display.Do("Delete its node on a server that works. Then move its data away and start it, with the address of another server "+
+		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
+		`mv {db} "$(mktemp -d {db}.old.XXXX)"`, "systemctl start {unit}")...)
+	return p
+}

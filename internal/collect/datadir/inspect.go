@@ -1,0 +1,121 @@
+package datadir
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Depth is how much of a data directory is read.
+type Depth int
+
+// The depths of an inspection.
+const (
+	// Identity takes milliseconds: the members in the database, and the beginning of the log.
+	Identity Depth = iota
+	// Everything reads all that etcd reads at its start.
+	Everything
+)
+
+// Inspect returns what the data of a member says, which may start at any moment. Unlike [Read], it takes no
+// lock and makes no copy. An error is about this machine or the deadline, and says nothing about the data.
+func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored host.Stored, err error) {
+	d := Directory{Path: filepath.Join(dataDir, "member")}
+	database, removed, databaseErr := readUnlocked(ctx, d.DatabaseFile(), depth)
+	absent := errors.Is(databaseErr, fs.ErrNotExist) || errors.Is(databaseErr, errEmpty)
+	switch {
+	case ctx.Err() != nil, Unreadable(databaseErr) && !absent:
+		return stored, errors.Join(databaseErr, ctx.Err())
+	case databaseErr == nil:
+		d.Database, stored.Version, stored.Members = &database, database.Version, database.Members
+	case !absent:
+		stored.DatabaseDamage = databaseErr.Error()
+	}
+
+	names, err := logFiles(walDir)
+	if err != nil || len(names) == 0 {
+		return stored, err
+	}
+	w := wal{applied: ^uint64(0)} // No write is of interest.
+	if depth == Identity {
+		err = w.readBeginning(names[0])
+	} else {
+		err = w.readFiles(names)
+	}
+	stored.ID, stored.ClusterID, stored.LogDamage = w.Member, w.Cluster, w.Damage
+	if err == nil && w.Member == 0 && w.Damage == "" && depth == Everything {
+		stored.LogDamage = "member/wal/" + filepath.Base(names[0]) + " is empty"
+	}
+	stored.Removed = w.Member != 0 && slices.Contains(removed, w.Member.String())
+	if err != nil || depth == Identity || stored.LogDamage+stored.DatabaseDamage != "" {
+		return stored, err
+	}
+
+	d.Log = w.Log
+	if d.Start, err = w.newestSnapshot(filepath.Join(d.Path, "snap"), database.Version); err != nil {
+		return stored, err
+	}
+	if d.Database == nil || database.Applied <= max(w.Last, d.Start) { // etcd does start from a database that is ahead of its log.
+		stored.Gap, err = d.misfit(databaseErr)
+	}
+	return stored, err
+}
+
+// readUnlocked returns a database, and the IDs of the members that were removed.
+func readUnlocked(ctx context.Context, file string, depth Depth) (d Database, removed []string, err error) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return d, nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return d, nil, errors.New("it is not a file")
+	}
+
+	f, err := os.Open(file)
+	if err != nil {
+		return d, nil, err
+	}
+	defer func() { _ = f.Close() }()
+	return readPages(ctx, f, info.Size(), depth)
+}
+
+func readPages(ctx context.Context, file io.ReaderAt, size int64, depth Depth) (d Database, removed []string, err error) {
+	p, err := openPages(file, size)
+	if err != nil {
+		return d, nil, err
+	}
+
+	d.Revision = 1
+	wanted := func(bucket string) bool {
+		return depth == Everything || slices.Contains([]string{"members", "members_removed", "cluster", "meta"}, bucket)
+	}
+	err = p.each(ctx, wanted, func(bucket string, key, value []byte) error {
+		if bucket == "members_removed" {
+			removed = append(removed, cluster.SafeLabel(string(key)))
+		}
+		return d.note(bucket, key, value)
+	})
+	return d, removed, err
+}
+
+// readBeginning reads as far as the IDs, which follow the first record of each file.
+func (w *wal) readBeginning(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+
+	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize))); Unreadable(err) {
+		return err
+	}
+	return nil // The record that the limit has cut off is no damage.
+}

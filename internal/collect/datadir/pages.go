@@ -1,0 +1,167 @@
+package datadir
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+)
+
+// bbolt locks a file even to read it, and etcd does not start while that lock is held. So this file reads
+// the pages of a database that etcd may want at any moment. The layout is that of bbolt's internal/common.
+const (
+	boltMagic, boltVersion = 0xED0CDAED, 2
+
+	pageHeader, pageElement = 16, 16
+	branchPage, leafPage    = 1, 2
+	metaLength              = 64 // with its checksum
+	bucketHeader            = 16
+
+	// maxTreeDepth is far above that of any real tree, and ends a circle of pages.
+	maxTreeDepth = 32
+	// maxPageRun is above what the largest request that etcd can take leaves in one page.
+	maxPageRun = 256 << 20
+)
+
+var native = binary.NativeEndian
+
+// pages is a database that is read without a lock, one page at a time.
+type pages struct {
+	file      io.ReaderAt
+	pageSize  uint64
+	root, end uint64 // the page of the buckets, and the first one that is not in use
+	visited   uint64
+	buffers   [2 * maxTreeDepth][]byte // by depth, so that memory does not grow with the file
+}
+
+// openPages chooses the later of the two valid meta pages, as bbolt does.
+func openPages(file io.ReaderAt, size int64) (*pages, error) {
+	if size == 0 {
+		return nil, errEmpty
+	}
+
+	var newest *pages
+	var newestTransaction uint64
+	for offset := int64(0); offset <= 1<<20; offset = max(1024, 2*offset) {
+		meta := make([]byte, metaLength)
+		if _, err := file.ReadAt(meta, offset+pageHeader); Unreadable(err) {
+			return nil, err
+		}
+
+		sum := fnv.New64a()
+		_, _ = sum.Write(meta[:56]) // A hash never fails.
+		pageSize, transaction := uint64(native.Uint32(meta[8:])), native.Uint64(meta[48:])
+		valid := native.Uint32(meta) == boltMagic && native.Uint32(meta[4:]) == boltVersion && native.Uint64(meta[56:]) == sum.Sum64()
+		if valid && pageSize >= 512 && (offset == 0 || uint64(offset) == pageSize) && (newest == nil || transaction > newestTransaction) {
+			newest, newestTransaction = &pages{file: file, pageSize: pageSize, root: native.Uint64(meta[16:]), end: native.Uint64(meta[40:])}, transaction
+		}
+	}
+
+	switch {
+	case newest == nil:
+		return nil, errors.New("neither of its first two pages is that of a database")
+	case newest.end > uint64(size)/newest.pageSize:
+		return nil, fmt.Errorf("it was truncated: %d bytes are left of %d", size, newest.end*newest.pageSize)
+	}
+	return newest, nil
+}
+
+// each calls visit with the pairs in the wanted buckets. They are only valid until it returns.
+func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit func(bucket string, key, value []byte) error) error {
+	p.visited = 0
+	return p.walk(ctx, p.root, 0, func(name, header []byte) error {
+		bucket := string(name)
+		if len(header) < bucketHeader {
+			return fmt.Errorf("the bucket %q has no header", bucket)
+		}
+		if !wanted(bucket) {
+			return nil
+		}
+
+		var previous []byte
+		inOrder := func(key, value []byte) error {
+			if bytes.Compare(previous, key) >= 0 {
+				return fmt.Errorf("the bucket %q is out of order", bucket)
+			}
+			previous = append(previous[:0], key...)
+			return visit(bucket, key, value)
+		}
+
+		if root := native.Uint64(header); root != 0 {
+			return p.walk(ctx, root, maxTreeDepth, inOrder)
+		}
+		return p.elements(ctx, header[bucketHeader:], maxTreeDepth, inOrder) // A small bucket has its page in its value.
+	})
+}
+
+func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
+	if p.visited++; id < 2 || id >= p.end || p.visited > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
+		return fmt.Errorf("a page refers to page %d, which cannot belong to it", id)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	page, err := p.read(id, 1, depth)
+	if err != nil {
+		return err
+	}
+	overflow := uint64(native.Uint32(page[12:]))
+	if native.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageRun {
+		return fmt.Errorf("page %d is overwritten", id)
+	}
+
+	if overflow > 0 {
+		if page, err = p.read(id, 1+overflow, depth); err != nil {
+			return err
+		}
+	}
+	return p.elements(ctx, page, depth, visit)
+}
+
+func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
+	length := count * p.pageSize
+	if uint64(len(p.buffers[depth])) < length {
+		p.buffers[depth] = make([]byte, length)
+	}
+
+	page := p.buffers[depth][:length]
+	_, err := p.file.ReadAt(page, int64(id*p.pageSize))
+	return page, err
+}
+
+var errPageLayout = errors.New("a page is overwritten")
+
+func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
+	if len(page) < pageHeader {
+		return errPageLayout
+	}
+	kind, count := native.Uint16(page[8:]), int(native.Uint16(page[10:]))
+	if kind != branchPage && kind != leafPage || pageHeader+count*pageElement > len(page) {
+		return errPageLayout
+	}
+
+	for i := range count {
+		element := page[pageHeader+i*pageElement:] // Its positions count from its own start.
+		if kind == branchPage {
+			if err := p.walk(ctx, native.Uint64(element[8:]), depth+1, visit); err != nil {
+				return err
+			}
+			continue
+		}
+
+		key := uint64(native.Uint32(element[4:]))
+		value := key + uint64(native.Uint32(element[8:]))
+		end := value + uint64(native.Uint32(element[12:]))
+		if end > uint64(len(element)) {
+			return errPageLayout
+		}
+		if err := visit(element[key:value], element[value:end]); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package local
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// inspectFiles looks at the certificates, keys and logs that the next start opens.
+func (m *machine) inspectFiles(c *candidate) {
+	read := func(flag string) []byte {
+		name := c.Settings.Value(flag)
+		if name == "" {
+			return nil
+		}
+
+		file, text := m.fileOf(c, name)
+		file.Certificates = certificatesIn(text)
+		c.Files[flag] = file
+		return text
+	}
+	invalid := func(flag, why string) {
+		file := c.Files[flag]
+		file.Invalid = why
+		c.Files[flag] = file
+	}
+
+	for _, prefix := range []string{"", "client-", "peer-", "peer-client-"} {
+		cert, key := read(prefix+"cert-file"), read(prefix+"key-file")
+		if cert == nil || key == nil {
+			continue
+		}
+
+		// etcd is stricter than our own reader, which has the better words.
+		if _, err := tls.X509KeyPair(cert, key); err != nil {
+			if _, plain := textfile.KeyPair(cert, key); plain != nil {
+				err = plain
+			}
+			if len(c.Files[prefix+"cert-file"].Certificates) == 0 {
+				invalid(prefix+"cert-file", err.Error())
+			} else {
+				invalid(prefix+"key-file", err.Error())
+			}
+		}
+	}
+
+	for _, flag := range []string{"trusted-ca-file", "peer-trusted-ca-file"} {
+		if text := read(flag); text != nil && len(c.Files[flag].Certificates) == 0 {
+			invalid(flag, "it has no certificate in PEM")
+		}
+	}
+
+	if dir := c.Settings.Value("wal-dir"); dir != "" {
+		c.Files["wal-dir"] = host.File{Path: m.pathOf(c, dir, true, func(string) []need { return nil })}
+	}
+	if outputs := logFilesOf(c.Settings); len(outputs) > 0 {
+		path := m.pathOf(c, outputs[0], true, func(path string) []need { return []need{{path, toChange}} })
+		path.NoDirectory = path.Missing && existingAbove(path.OnHost) != filepath.Dir(path.OnHost)
+		c.Files["log-outputs"] = host.File{Path: path}
+	}
+}
+
+func logFilesOf(s host.Settings) []string {
+	return slices.DeleteFunc(strings.Split(s.Value("log-outputs"), ","), func(output string) bool {
+		return slices.Contains([]string{"", "default", "stderr", "stdout", "systemd/journal"}, output) || strings.HasPrefix(output, "/dev/")
+	})
+}
+
+func certificatesIn(text []byte) (all []*x509.Certificate) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil {
+			all = append(all, c)
+		}
+	}
+	return all
+}

@@ -1,0 +1,258 @@
+package local
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// pair is a certificate with its key.
+type pair struct {
+	cert, key string
+	inside    bool // the paths are those of the member, not of the host
+}
+
+// connect finds an endpoint of the member, an authority for its certificate, and a certificate that it accepts.
+func (m *machine) connect(c *candidate, r reach) {
+	s := c.InUse()
+	certFile := c.at(s.Value("cert-file"))
+	if certFile == "" && s.On("auto-tls") {
+		certFile = c.at(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
+	}
+	chain := c.certificates(certFile)
+
+	endpoint, serverName, ok := m.endpoint(c, r, chain)
+	if !ok {
+		return
+	}
+	c.Connection.Endpoint, c.Connection.ServerName = endpoint.String(), serverName
+
+	// With URLs of its own for HTTP, the client port has no metrics.
+	if !c.Foreign && len(s.URLs("listen-client-http-urls")) > 0 {
+		if urls := m.reachable(c, r, slices.Concat(s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))); len(urls) > 0 && !urls[0].Unix() {
+			c.Connection.MetricsURL = urls[0].String()
+		}
+	}
+	if !endpoint.TLS() {
+		return
+	}
+
+	c.Connection.CA = c.pin(c.authority(certFile, chain))
+	if trusted := c.at(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
+		p, accepted := c.clientPair(certFile, c.certificates(trusted))
+		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pin(p.cert), c.pin(p.key), !accepted
+	}
+}
+
+// at returns where we find a path of the member; "" if we do not.
+func (c *candidate) at(name string) string {
+	if name == "" {
+		return ""
+	}
+	path, _ := c.locate(name)
+	return path
+}
+
+// read returns a file for the connection; nil if it cannot be read.
+func (c *candidate) read(path string) []byte {
+	text, err := readFile(path)
+	if errors.Is(err, fs.ErrPermission) && !c.confined() && c.Connection.Denied == "" {
+		c.Connection.Denied = path
+	}
+	return text
+}
+
+func (c *candidate) certificates(path string) []*x509.Certificate {
+	return certificatesIn(c.read(path))
+}
+
+// endpoint prefers an address that the certificate has, and of those the loopback, which needs no network.
+func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ host.URL, serverName string, ok bool) {
+	s := c.InUse()
+	listen := m.reachable(c, r, s.URLs("listen-client-urls"))
+	if len(listen) == 0 { // The settings are unknown, or no longer those of the process.
+		listen = m.reachable(c, r, guessed(s, r, len(chain) > 0))
+	}
+	if len(listen) == 0 {
+		return host.URL{}, "", false
+	}
+
+	covered := func(u host.URL) bool { return !u.TLS() || len(chain) > 0 && chain[0].VerifyHostname(u.Host) == nil }
+	for _, u := range listen {
+		if covered(u) {
+			return u, "", true
+		}
+		if byName := (host.URL{Scheme: u.Scheme, Host: "localhost", Port: u.Port}); u.Host == "127.0.0.1" && covered(byName) {
+			return byName, "", true
+		}
+	}
+
+	// Clients know it by a name. To connect to that name lets the other members keep theirs, but a stranger chooses where it leads.
+	for _, u := range s.URLs("advertise-client-urls") {
+		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
+			if c.confined() {
+				return listen[0], u.Host, true
+			}
+			return u, "", true
+		}
+	}
+	return listen[0], "", true
+}
+
+// guessed returns the sockets of a process that its settings give no other purpose.
+func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
+	taken := slices.Concat(s.URLs("listen-peer-urls"), s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))
+	for _, socket := range r.sockets {
+		u := host.URL{Scheme: "http", Host: socket.Addr().String(), Port: strconv.Itoa(int(socket.Port()))}
+		if encrypted {
+			u.Scheme = "https"
+		}
+		if !slices.ContainsFunc(taken, func(other host.URL) bool { return other.Port == u.Port }) && u.Port != "2380" {
+			urls = append(urls, u)
+		}
+	}
+	return urls
+}
+
+// reachable turns addresses to listen at into those to connect to. They never lead to another host.
+func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []host.URL) {
+	var sockets []host.URL
+	for _, u := range listen {
+		if u.Unix() && !c.confined() && c.at(u.Host) != "" {
+			sockets = append(sockets, host.URL{Scheme: u.Scheme, Host: c.at(u.Host)})
+		}
+
+		socket, ok := u.Socket()
+		holds := slices.ContainsFunc(r.sockets, func(held netip.AddrPort) bool { return host.Overlap(held, socket) })
+		if !ok || !holds && (c.Foreign || c.Process != nil && c.Process.FileChanged && len(r.sockets) > 0) {
+			continue
+		}
+
+		candidates := r.addresses
+		if !c.OwnNetwork {
+			candidates = append([]netip.Addr{netip.MustParseAddr("127.0.0.1")}, m.Addresses...)
+			if m.Has(socket.Addr()) && !socket.Addr().IsUnspecified() {
+				candidates = []netip.Addr{socket.Addr()}
+			}
+		}
+		for _, address := range candidates {
+			if socket.Addr() == address || socket.Addr().IsUnspecified() && !address.IsLinkLocalUnicast() {
+				urls = append(urls, host.URL{Scheme: u.Scheme, Host: address.String(), Port: u.Port})
+			}
+		}
+	}
+
+	far := func(u host.URL) int {
+		if socket, _ := u.Socket(); socket.Addr().IsLoopback() {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(urls, func(a, b host.URL) int { return cmp.Compare(far(a), far(b)) })
+	return append(urls, sockets...)
+}
+
+// authority returns a file with the authority of the member's certificate. If the host has none, that
+// certificate vouches for itself, which is enough for this one member.
+func (c *candidate) authority(certFile string, chain []*x509.Certificate) string {
+	s := c.InUse()
+	named := []string{c.at(s.Value("trusted-ca-file")), c.at(s.Value("peer-trusted-ca-file"))}
+	for _, file := range slices.Concat(named, beside(certFile)) {
+		roots := c.certificates(file)
+		if len(chain) > 0 && len(roots) > 0 && roots[0].IsCA && host.Signed(chain, roots) {
+			return file
+		}
+	}
+
+	if len(chain) == 0 {
+		return ""
+	}
+	return certFile
+}
+
+// maxBeside bounds the files that are tried. kubespray has three certificates for each host in one directory.
+const maxBeside = 200
+
+// beside returns the certificates in the directory of a file.
+func beside(file string) (all []string) {
+	entries, _ := os.ReadDir(filepath.Dir(file)) // What cannot be listed is not tried.
+	for _, entry := range entries {
+		name := entry.Name()
+		if file != "" && len(all) < maxBeside && !strings.Contains(name, "key") && (filepath.Ext(name) == ".crt" || filepath.Ext(name) == ".pem") {
+			all = append(all, filepath.Join(filepath.Dir(file), name))
+		}
+	}
+	return all
+}
+
+// clientPair returns the first certificate that the member accepts: one that is meant for clients, or else its
+// own. If none is accepted, it returns one that can be loaded, because the process may trust an older authority.
+func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fallback pair, accepted bool) {
+	s := c.InUse()
+	var forClients, others []pair
+	for _, cert := range beside(certFile) {
+		stem := strings.TrimSuffix(cert, filepath.Ext(cert))
+		p := pair{cert: cert, key: stem + ".key"}
+		if !exists(p.key) {
+			p.key = stem + "-key.pem"
+		}
+
+		if name := filepath.Base(stem); strings.Contains(name, "client") || strings.HasPrefix(name, "admin") {
+			forClients = append(forClients, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	own := []pair{{s.Value("cert-file"), s.Value("key-file"), true}, {s.Value("peer-cert-file"), s.Value("peer-key-file"), true}}
+
+	for _, p := range slices.Concat(c.clientPairs, forClients, own, others) {
+		if p.inside {
+			p.cert, p.key = c.at(p.cert), c.at(p.key)
+		}
+		loaded, err := tls.X509KeyPair(c.read(p.cert), c.read(p.key))
+		if err != nil || loaded.Leaf.IsCA && p.cert != certFile { // The key of an authority is not for everyday use.
+			continue
+		}
+
+		if host.Accepted(c.certificates(p.cert), trusted, s.Value("client-cert-allowed-hostname"), time.Now()) {
+			return p, true
+		}
+		fallback = cmp.Or(fallback, p)
+	}
+	return fallback, false
+}
+
+// pinned keeps the files open that pin has returned, for as long as the program runs.
+var pinned struct {
+	sync.Mutex
+	files []*os.File
+}
+
+// pin returns the path by which we use a file. For a confined member, that is a descriptor: its paths are not
+// ours, and its user could let them lead to a key of root after we have looked.
+func (c *candidate) pin(path string) string {
+	if !c.confined() || path == "" {
+		return path
+	}
+
+	f, _, err := open(path)
+	if err != nil {
+		return ""
+	}
+	pinned.Lock()
+	defer pinned.Unlock()
+	pinned.files = append(pinned.files, f)
+	return host.Pinned + strconv.Itoa(int(f.Fd()))
+}

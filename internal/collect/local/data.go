@@ -1,0 +1,173 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// scanLimit is enough for the largest database that etcd recommends, 8 GiB, at 300 MB a second.
+const scanLimit = 30 * time.Second
+
+// inspectData looks at the data directory from outside, and reads who its member is if that does not run.
+func (m *machine) inspectData(ctx context.Context, c *candidate) {
+	name := c.Settings.Value("data-dir")
+	if name == "" || name == ".etcd" {
+		c.Data.Unchecked = "its path is only known when etcd starts"
+		return
+	}
+
+	walDir := c.at(cmp.Or(c.Settings.Value("wal-dir"), filepath.Join(name, "member/wal")))
+	logs := filesIn(walDir, ".wal")
+	d := &c.Data
+	d.Path, d.WALDir, d.HasLog = m.pathOf(c, name, true, func(dir string) []need { return neededIn(dir, walDir, logs) }), walDir, len(logs) > 0
+	if d.OnHost == "" || d.Unchecked != "" || c.confined() {
+		return
+	}
+	c.Site.DataDir = d.OnHost
+	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
+	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
+
+	above, _ := filepath.EvalSymlinks(existingAbove(d.OnHost)) // It exists.
+	if disk, readOnly, err := spaceAt(above, c.User.V.ID == 0); err == nil {
+		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
+		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
+	}
+	if c.Process != nil || d.Missing || !d.Mode.IsDir() {
+		return
+	}
+
+	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); d.LockedBy == 0 {
+		if err := inspect(ctx, d, datadir.Identity); err != nil {
+			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
+		}
+	}
+}
+
+// neededIn returns what etcd opens in its data directory. Of the log, it writes only the last file.
+func neededIn(dir, walDir string, logs []string) (all []need) {
+	for _, below := range []string{dir, dir + "/member", dir + "/member/snap", walDir} {
+		if info, err := os.Stat(below); err == nil && info.IsDir() {
+			all = append(all, need{below, toChange | toEnter})
+		}
+	}
+
+	all = append(all, need{dir + "/member/snap/db", toChange})
+	for i, log := range logs {
+		if all = append(all, need{log, toRead}); i == len(logs)-1 {
+			all = append(all, need{log, toChange})
+		}
+	}
+	return all
+}
+
+func filesIn(dir, suffix string) (files []string) {
+	entries, _ := os.ReadDir(dir) // If it cannot be read, the look at its database says so.
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), suffix) {
+			files = append(files, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return files
+}
+
+// inspect reads what is stored. A member that starts meanwhile makes intact files look damaged, so that voids the result.
+func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
+	lastWritten := func() (times []int64) {
+		for _, file := range append(filesIn(d.WALDir, ".wal"), filepath.Join(d.OnHost, "member/snap/db")) {
+			if info, err := os.Stat(file); err == nil {
+				times = append(times, info.ModTime().UnixNano())
+			}
+		}
+		return times
+	}
+
+	before := lastWritten()
+	stored, err := datadir.Inspect(ctx, d.OnHost, d.WALDir, depth)
+	if err == nil && !slices.Equal(before, lastWritten()) {
+		err = errors.New("etcd has written to it meanwhile")
+	}
+	if err == nil {
+		d.Stored = cluster.Known(stored)
+	}
+	return err
+}
+
+// Scan reads all of the data of a member that does not run. That takes seconds for gigabytes, so it is for when
+// nothing else shows why. An error leaves the member as it was.
+func Scan(ctx context.Context, m *host.Member) error {
+	if !m.Data.Stored.OK {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, scanLimit)
+	defer cancel()
+	copied := m.Data
+	scanned, err := within(ctx, scanLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Everything) })
+	if err != nil {
+		return fmt.Errorf("%s was not searched for damage: %w", m.Data.OnHost, err)
+	}
+	m.Data = *scanned
+	return nil
+}
+
+// lockedBy returns the process that has locked a file; 0 if none has. Trying the lock would take it.
+func lockedBy(file string) int {
+	info, err := os.Stat(file)
+	if err != nil {
+		return 0
+	}
+
+	_, _, name := ownerOf(info)
+	for _, fields := range table("/proc/locks", strings.Fields) {
+		if len(fields) > 5 && fields[1] == "FLOCK" && fields[5] == name {
+			return max(number(fields[4]), 0)
+		}
+	}
+	return 0
+}
+
+// mountOf returns the mount that has a path without links. Of several at one place, the last is on top.
+func mountOf(path string) (point, device, kind string) {
+	for _, fields := range table("/proc/self/mounts", strings.Fields) {
+		if len(fields) > 2 && below(path, unescaped(fields[1])) && len(fields[1]) >= len(point) {
+			point, device, kind = unescaped(fields[1]), fields[0], fields[2]
+		}
+	}
+	return point, device, kind
+}
+
+// notMounted returns a mount point of fstab that is nearer to the data than the one in use.
+func notMounted(path, resolved, inUse string) string {
+	for _, fields := range table("/etc/fstab", strings.Fields) {
+		if len(fields) < 4 || !filepath.IsAbs(fields[1]) || slices.Contains(strings.Split(fields[3], ","), "noauto") {
+			continue
+		}
+
+		point := filepath.Clean(unescaped(fields[1]))
+		target, err := filepath.EvalSymlinks(point)
+		if err != nil {
+			target = point
+		}
+		if (below(path, point) || below(resolved, target)) && target != inUse && below(target, inUse) {
+			return point
+		}
+	}
+	return ""
+}
+
+func below(path, dir string) bool {
+	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
+}
+
+func unescaped(field string) string { return strings.ReplaceAll(field, `\040`, " ") }

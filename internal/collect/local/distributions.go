@@ -1,0 +1,219 @@
+package local
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// findDistributions finds the members that a distribution of Kubernetes starts by itself.
+func (m *machine) findDistributions() {
+	m.findRancher(platform.K3s)
+	m.findRancher(platform.RKE2)
+	m.findK0s()
+	m.findMicroK8s()
+}
+
+// unitOf returns the unit that runs a program with one of these commands, and its arguments; nil if there is none.
+func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
+	for _, u := range m.units {
+		if !u.runs(func(name string) bool { return name == program }) {
+			continue
+		}
+		s := m.serviceOf(u)
+		if len(s.command) > 1 && slices.Contains(commands, s.command[1].Text) && m.trusts(host.User{}, s.files...) {
+			return u, s
+		}
+	}
+	return nil, service{}
+}
+
+// option returns the value of a flag of a distribution; "true" for a switch, and "" if it is not given.
+func (s service) option(names ...string) (value string) {
+	for i, w := range s.command {
+		name, its, hasValue := strings.Cut(w.Text, "=")
+		switch {
+		case !slices.Contains(names, name):
+		case hasValue:
+			value = its
+		case i+1 < len(s.command) && !strings.HasPrefix(s.command[i+1].Text, "-"):
+			value = s.command[i+1].Text
+		default:
+			value = "true"
+		}
+	}
+	return value
+}
+
+// rancher is a server of k3s or RKE2, which share their code for etcd.
+type rancher struct {
+	unit    *unit // nil if there is none
+	dataDir string
+	options map[string]string
+}
+
+// rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
+func (m *machine) rancherOf(name platform.Name) rancher {
+	u, s := m.unitOf(string(name), "server")
+	r := rancher{unit: u, options: map[string]string{}}
+
+	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")
+	for _, file := range append([]string{config}, glob(config+".d/*.y*ml")...) {
+		text, ok := m.readDefinition(file)
+		if top, err := host.ParseYAML(file, []byte(text)); ok && err != nil {
+			m.note("%v.", err)
+		} else if ok && m.trusts(host.User{}, file) {
+			for key, value := range host.Pairs(top) {
+				r.options[key.Value] = value.Value
+			}
+		}
+	}
+
+	for _, key := range []string{"cluster-init", "server", "datastore-endpoint", "disable-etcd"} {
+		variable := "K3S_" + strings.ToUpper(strings.ReplaceAll(strings.Replace(key, "server", "url", 1), "-", "_"))
+		r.options[key] = cmp.Or(s.option("--"+key), s.environment.value(variable), r.options[key])
+	}
+	r.dataDir = cmp.Or(s.option("--data-dir", "-d"), r.options["data-dir"], "/var/lib/rancher/"+string(name))
+	return r
+}
+
+func (r rancher) clientPairs() []pair {
+	return []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
+}
+
+// findRancher adds the member of k3s, which runs within its server, or that of RKE2 if its static pod is gone.
+// Both write etcd's configuration file at each start, with the entries of etcd-arg in it.
+func (m *machine) findRancher(name platform.Name) {
+	r, site := m.rancherOf(name), platform.Site{Name: name}
+	db := r.dataDir + "/server/db"
+	_, err := os.ReadDir(db)
+	m.unread(db, err)
+	if err != nil || slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Name == name }) {
+		return
+	}
+
+	config, joins := db+"/etcd/config", r.options["cluster-init"] == "true" || r.options["server"] != ""
+	switch {
+	case r.options["disable-etcd"] == "true":
+		m.NoEtcd = site.Title() + " has disable-etcd on this server, so etcd runs only on others."
+	case exists(db + "/etcd/member/wal"), joins && r.options["datastore-endpoint"] == "":
+	case r.options["datastore-endpoint"] != "":
+		m.NoEtcd = site.Title() + " keeps its data in the database of its datastore-endpoint, so there is no etcd on this host."
+	case exists(db + "/state.db"):
+		m.NoEtcd = site.Title() + " keeps its data in SQLite (" + db + "/state.db), so there is no etcd on this host."
+	}
+	if m.NoEtcd != "" || !exists(config) && !joins && !exists(db+"/etcd/member") {
+		return
+	}
+
+	c := &candidate{clientPairs: r.clientPairs(), generated: true}
+	c.Definition, c.Site, c.Wanted, c.User = config, site, r.unit == nil || r.unit.enabled, cluster.Known(host.User{Name: "root"})
+	if r.unit != nil {
+		c.Site.Unit = r.unit.name
+	}
+	c.Log.Unit = cmp.Or(c.Site.Unit, strings.Replace(string(name), "rke2", "rke2-server", 1))
+	if name == platform.K3s && exists("/var/log/k3s.log") { // under OpenRC
+		c.Log.Files = []string{"/var/log/k3s.log"}
+	}
+
+	tls := r.dataDir + "/server/tls/etcd/"
+	c.Settings = fixed(site, "--config-file="+config)
+	if !exists(config) { // The server has not come as far as that.
+		c.Definition = db + "/etcd"
+		c.Settings = fixed(site, "--data-dir="+db+"/etcd", "--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
+			"--trusted-ca-file="+tls+"server-ca.crt", "--cert-file="+tls+"server-client.crt", "--key-file="+tls+"server-client.key")
+		c.Settings.Partial, c.Prepared = true, true
+	}
+	if p := m.server("server", "k3s", "k3s-server"); p != nil && name == platform.K3s {
+		c.run(p, c.Settings)
+	}
+	m.found = append(m.found, c)
+}
+
+// fixed returns flags that are in the code of a platform.
+func fixed(site platform.Site, flags ...string) host.Settings {
+	var args []host.Word
+	for _, flag := range flags {
+		args = append(args, host.Word{Text: flag, Origin: host.Origin{File: "set by " + site.Title()}})
+	}
+	return host.NewSettings(args, nil)
+}
+
+// findK0s adds the member of a controller. k0s gives etcd only flags (pkg/component/controller/etcd.go), so
+// a stopped one has no more than the paths that never change.
+func (m *machine) findK0s() {
+	u, s := m.unitOf("k0s", "controller")
+	dir := cmp.Or(s.option("--data-dir"), "/var/lib/k0s")
+	_, err := os.ReadDir(dir + "/etcd")
+	m.unread(dir+"/etcd", err)
+	if err != nil {
+		if exists(dir + "/db/state.db") {
+			m.NoEtcd = "k0s keeps its data in SQLite (" + dir + "/db/state.db), so there is no etcd on this host."
+		}
+		return
+	}
+
+	c := &candidate{program: dir + "/bin/etcd", generated: true}
+	c.clientPairs = []pair{{cert: dir + "/pki/apiserver-etcd-client.crt", key: dir + "/pki/apiserver-etcd-client.key"}}
+	c.Definition, c.Site, c.Wanted, c.Prepared = dir+"/etcd", platform.Site{Name: platform.K0s, Unit: "k0scontroller"}, u == nil || u.enabled, true
+	if u != nil {
+		c.Definition, c.Site.Unit = u.files[0], u.name
+	}
+	c.Log.Unit = c.Site.Unit
+
+	user, ok := m.accounts.user("etcd")
+	if !ok {
+		user = host.User{Name: "root"}
+	}
+	user.Group = 0
+	c.User = cluster.Known(user)
+
+	name, _ := os.Hostname() // Without it, the member has no name.
+	c.Settings = fixed(c.Site, "--name="+name, "--data-dir="+dir+"/etcd", "--trusted-ca-file="+dir+"/pki/etcd/ca.crt",
+		"--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
+		"--cert-file="+dir+"/pki/etcd/server.crt", "--key-file="+dir+"/pki/etcd/server.key")
+	c.Settings.Partial = true
+	if m.trusts(user, dir+"/etcd") {
+		m.found = append(m.found, c)
+	}
+}
+
+// findMicroK8s reads the arguments as microk8s-resources/wrappers/run-etcd-with-args does.
+func (m *machine) findMicroK8s() {
+	const data, common = "/var/snap/microk8s/current", "/var/snap/microk8s/common"
+	file := data + "/args/etcd"
+	text, ok := m.readDefinition(file)
+	if !ok {
+		return
+	}
+	if exists(data+"/var/lock/no-etcd") || exists(data+"/var/lock/clustered.lock") {
+		m.NoEtcd = "MicroK8s keeps its data in dqlite or on another node, so there is no etcd on this host."
+		return
+	}
+
+	// The snap lets the group microk8s write its arguments, and so run anything as root.
+	if !m.trusts(host.User{Group: m.accounts.groups["microk8s"]}, file) {
+		return
+	}
+
+	var args []host.Word
+	revision, _ := filepath.EvalSymlinks(data) // The file below it was read.
+	snap := variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}
+	for _, w := range split(text, host.Origin{File: file, Line: 1}, true) {
+		if w.Origin.File != "" {
+			args = append(args, snap.expand(w, inShell))
+		}
+	}
+
+	c := &candidate{program: "/snap/microk8s/current/etcd"}
+	c.Definition, c.Wanted, c.Settings, c.User = file, true, host.NewSettings(args, nil), cluster.Known(host.User{Name: "root"})
+	c.Site = platform.Site{Name: platform.MicroK8s, Unit: "snap.microk8s.daemon-etcd"}
+	c.Log.Unit = c.Site.Unit
+	m.found = append(m.found, c)
+}

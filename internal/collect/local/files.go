@@ -1,0 +1,196 @@
+package local
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// maxFile is far above the size of any unit, manifest or chain of certificates.
+const maxFile = 1 << 20
+
+var errNotRegular = errors.New("it is not a regular file")
+
+// open opens a regular file for reading. It looks first, because to open a device can change it, and it
+// starts no goroutine, which would not have the identity of the caller.
+func open(path string) (*os.File, fs.FileInfo, error) {
+	if info, err := os.Stat(path); err != nil {
+		return nil, nil, err
+	} else if !info.Mode().IsRegular() {
+		return nil, nil, errNotRegular
+	}
+
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, nil, errors.Join(errNotRegular, err, f.Close())
+	}
+	return f, info, nil
+}
+
+func readFile(path string) ([]byte, error) { return readAtMost(path, maxFile) }
+
+func readAtMost(path string, limit int64) ([]byte, error) {
+	f, _, err := open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+
+	text, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if int64(len(text)) > limit {
+		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
+	}
+	return text, err
+}
+
+// readDefinition reads a file that may describe a member. ok is false if it cannot be read; unless it is
+// missing, the host then says why.
+func (m *machine) readDefinition(path string) (text string, ok bool) {
+	content, err := readFile(path)
+	m.unread(path, err)
+	return string(content), err == nil
+}
+
+// unread records why a file or directory that may describe a member was not read.
+func (m *machine) unread(path string, err error) {
+	switch {
+	case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+	case !errors.Is(err, fs.ErrPermission):
+		m.note("%s was not read: %v.", path, textfile.Reason(err))
+	case !slices.Contains(m.Denied, path):
+		m.Denied = append(m.Denied, path)
+	}
+}
+
+// trusts reports whether only root, we and the given user can write the files. If not, the host says so.
+func (m *machine) trusts(user host.User, files ...string) bool {
+	for _, file := range files {
+		if why := m.accounts.otherWriter(file, user); why != "" {
+			m.note("%s is not believed, because %s.", file, why)
+			return false
+		}
+	}
+	return true
+}
+
+// otherWriter says who else can change what a path leads to; "" if nobody can. Whoever can write a directory
+// on the way can replace the file, and so can the owner of a link.
+func (a accounts) otherWriter(path string, user host.User) string {
+	const maxLinks = 40 // as in Linux
+	at, rest, links := "/", strings.Split(path, "/"), 0
+	for len(rest) > 0 && links < maxLinks {
+		at, rest = filepath.Join(at, rest[0]), rest[1:]
+		info, err := os.Lstat(at)
+		if err != nil {
+			return "" // What is missing is not read.
+		}
+
+		uid, gid, _ := ownerOf(info)
+		link, protected := info.Mode()&fs.ModeSymlink != 0, info.IsDir() && info.Mode()&fs.ModeSticky != 0
+		switch {
+		case uid != 0 && uid != user.ID && uid != os.Geteuid():
+			return fmt.Sprintf("%s belongs to the user %s", at, a.name(uid))
+		case link:
+			target, _ := os.Readlink(at) // If that fails, so does reading the file.
+			if links++; filepath.IsAbs(target) {
+				at = "/"
+			} else {
+				at = filepath.Dir(at)
+			}
+			rest = append(strings.Split(target, "/"), rest...)
+		case protected:
+		case info.Mode()&0o002 != 0:
+			return "every user can write " + at
+		case info.Mode()&0o020 != 0 && gid != 0 && gid != user.Group:
+			return fmt.Sprintf("the group %d can write %s", gid, at)
+		}
+	}
+	return ""
+}
+
+// accounts are the users and groups in the files of the host. Package os/user may load libraries, which a
+// thread in a stranger's root directory must not do.
+type accounts struct {
+	users  []host.User
+	groups map[string]int
+	// complete says that no directory service knows further users.
+	complete bool
+}
+
+func readAccounts() accounts {
+	a := accounts{groups: map[string]int{}, complete: true}
+	for _, fields := range table("/etc/passwd", func(line string) []string { return strings.Split(line, ":") }) {
+		if len(fields) > 3 {
+			a.users = append(a.users, host.User{Name: fields[0], ID: number(fields[2]), Group: number(fields[3])})
+		}
+	}
+
+	for _, fields := range table("/etc/group", func(line string) []string { return strings.Split(line, ":") }) {
+		if len(fields) < 4 {
+			continue
+		}
+		a.groups[fields[0]] = number(fields[2])
+		for i := range a.users {
+			if slices.Contains(strings.Split(fields[3], ","), a.users[i].Name) {
+				a.users[i].Groups = append(a.users[i].Groups, number(fields[2]))
+			}
+		}
+	}
+
+	for _, fields := range table("/etc/nsswitch.conf", strings.Fields) {
+		remote := func(source string) bool { return source != "files" && source != "systemd" && source != "compat" }
+		a.complete = a.complete && (fields[0] != "passwd:" || !slices.ContainsFunc(fields[1:], remote))
+	}
+	return a
+}
+
+// user returns the account with a name or an ID.
+func (a accounts) user(name string) (_ host.User, ok bool) {
+	id, err := strconv.Atoi(name)
+	for _, u := range a.users {
+		if u.Name == name || err == nil && u.ID == id {
+			return u, true
+		}
+	}
+	return host.User{ID: id, Group: id, Name: name}, err == nil
+}
+
+func (a accounts) name(id int) string {
+	u, _ := a.user(strconv.Itoa(id))
+	return u.Name
+}
+
+// table returns the fields of the lines of a file of the system, without comments. One that cannot be read is empty.
+func table(path string, split func(string) []string) (rows [][]string) {
+	const limit = 64 << 20 // The sockets of a busy host take megabytes.
+	text, _ := readAtMost(path, limit)
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			rows = append(rows, split(line))
+		}
+	}
+	return rows
+}
+
+// number returns -1, which is no user and no process, for anything else than a number.
+func number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return -1
+	}
+	return n
+}

@@ -1,0 +1,28 @@
+//go:build !linux
+
+package local
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Look ends before it needs any of these.
+
+const (
+	toRead = 1 << iota
+	toChange
+	toEnter
+)
+
+func asUser(host.User, string, string, func()) error { return errors.ErrUnsupported }
+
+func mayUse(string, uint32) error { return errors.ErrUnsupported }
+
+func anchor(string) (string, func(), error) { return "", func() {}, errors.ErrUnsupported }
+
+func ownerOf(fs.FileInfo) (uid, gid int, inLocks string) { return -1, -1, "" }
+
+func spaceAt(string, bool) (host.Disk, bool, error) { return host.Disk{}, false, errors.ErrUnsupported }

@@ -1,0 +1,210 @@
+// Package local looks at this machine for members of etcd: at processes, units, static pods and the files
+// of distributions. It changes nothing, and runs only journalctl and systemctl show.
+//
+// It usually runs as root, so it is careful whom it believes. A definition counts only if nobody but root
+// and its own user can write it (files.go), and a process only if it is root's or matches one
+// (processes.go). Any other process is looked at with the rights of its user, from within its own root
+// directory (identity_linux.go).
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+const (
+	// lookLimit bounds each stage of a look. It is only reached on a file system that does not answer.
+	lookLimit = 3 * time.Second
+	// maxStrangers bounds the work that other users can cause by starting processes.
+	maxStrangers = 8
+	// clockSlack covers the ticks in which the kernel counts the start of a process.
+	clockSlack = 100 * time.Millisecond
+)
+
+// machine is one look at the host.
+type machine struct {
+	host.Host
+
+	accounts  accounts
+	units     []*unit
+	processes []*process
+	found     []*candidate
+	sockets   map[string]*host.Listener
+}
+
+// candidate is a member, with what is needed to look at its files.
+type candidate struct {
+	host.Member
+
+	program string   // the binary of its next start, if that is on the host
+	image   string   // of its pod
+	dir     string   // its working directory
+	volumes []volume // nil unless it is a static pod
+	// clientPairs are the client certificates that its platform has for this purpose.
+	clientPairs []pair
+	process     *process
+	// generated says that its platform works out the settings anew at each start.
+	generated bool
+}
+
+// Look returns what this machine has of etcd.
+func Look(ctx context.Context) *host.Host {
+	if runtime.GOOS != "linux" {
+		return &host.Host{Notes: []string{"This host was not looked at: that works only on Linux."}}
+	}
+
+	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(), nil })
+	if err != nil {
+		return &host.Host{Notes: []string{fmt.Sprintf("This host was not looked at: %v.", err)}}
+	}
+
+	var all sync.WaitGroup
+	m.Members = make([]*host.Member, len(m.found))
+	failures := make([]error, len(m.found))
+	for i, c := range m.found {
+		all.Go(func() { m.Members[i], failures[i] = m.inspect(ctx, *c) })
+	}
+	all.Wait()
+	m.nameHolders()
+
+	for i, err := range failures {
+		if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
+			m.Denied = append(m.Denied, "the files of "+m.Members[i].Describe())
+		} else if err != nil {
+			m.note("The files of %s were not looked at: %v.", m.Members[i].Describe(), err)
+		}
+	}
+	return &m.Host
+}
+
+// survey finds the members, and reads their definitions.
+func survey() *machine {
+	m := &machine{accounts: readAccounts()}
+	m.processes = readProcesses(m.accounts)
+	m.readNetwork()
+
+	m.units = m.readUnits()
+	m.findStaticPods()
+	m.findDistributions()
+	for _, u := range m.units {
+		m.findInUnit(u)
+	}
+	m.findProcesses()
+	m.findParkedManifest()
+
+	// The first keeps the configured name of the cluster, so it should be the one at the usual port.
+	rank := func(c *candidate) string {
+		for _, u := range c.InUse().URLs("listen-client-urls") {
+			if u.Port == "2379" {
+				return ""
+			}
+		}
+		return cmp.Or(c.Definition, "~")
+	}
+	slices.SortStableFunc(m.found, func(a, b *candidate) int { return cmp.Compare(rank(a), rank(b)) })
+	return m
+}
+
+func (m *machine) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(m.Notes, text) {
+		m.Notes = append(m.Notes, text)
+	}
+}
+
+// inspect returns the member with its files, its data and the way to it. It works on a copy, because an
+// access that blocks is left behind.
+func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error) {
+	plain := c.Member
+	state := unitState(ctx, c.Site.Unit)
+
+	member, err := within(ctx, lookLimit, func() (*host.Member, error) {
+		if c.process != nil {
+			copied := *c.Process
+			c.Process = &copied
+		}
+		if c.process != nil && c.generated { // We do not see what would differ.
+			c.Settings = c.Process.Settings
+		}
+
+		reach := m.reachOf(&c)
+		look := func() {
+			m.readConfigFiles(&c)
+			m.inspectFiles(&c)
+			m.inspectData(ctx, &c)
+			m.connect(&c, reach)
+		}
+		if !c.confined() {
+			look()
+			c.findVersion()
+			c.findLog()
+			return &c.Member, nil
+		}
+
+		c.findContainerLog()
+		return &c.Member, asUser(c.User.V, c.process.path("root"), c.process.path("cwd"), look)
+	})
+	if err != nil {
+		return &plain, err
+	}
+
+	member.State, member.Wanted = state.text, member.Wanted || state.tried
+	return member, nil
+}
+
+// within returns the result of a function that only reads, unless that takes too long. Nothing can end an
+// access to a file system that does not answer, so the function then stays behind.
+func within[T any](ctx context.Context, limit time.Duration, read func() (T, error)) (none T, _ error) {
+	type result struct {
+		value T
+		err   error
+	}
+	if ctx.Err() != nil {
+		return none, context.Cause(ctx)
+	}
+
+	done := make(chan result, 1)
+	go func() {
+		value, err := read()
+		done <- result{value, err}
+	}()
+
+	select {
+	case r := <-done:
+		return r.value, r.err
+	case <-time.After(limit):
+		return none, fmt.Errorf("a file system has not answered for %s", limit)
+	case <-ctx.Done():
+		return none, context.Cause(ctx)
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// Again returns a member as it is now, if its process has ended since the look. The host gets its sockets anew.
+func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
+	if m.Process == nil || m.Definition == "" || (&process{pid: m.Process.PID}).text("cmdline") != "" {
+		return m
+	}
+
+	now := Look(ctx)
+	for _, same := range now.Members {
+		if same.Definition == m.Definition && same.Site.Unit == m.Site.Unit {
+			here.Listeners = now.Listeners
+			return same
+		}
+	}
+	return m
+}

@@ -1,0 +1,161 @@
+package local
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"net"
+	"net/netip"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// readNetwork reads the addresses of the host, and the sockets that listen there.
+func (m *machine) readNetwork() {
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		m.note("The addresses of this host are unknown: %v.", err)
+	}
+	for _, a := range addresses {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			m.Addresses = append(m.Addresses, prefix.Addr().Unmap())
+		}
+	}
+	for _, family := range []string{"ipv4", "ipv6"} {
+		allowed, _ := readFile("/proc/sys/net/" + family + "/ip_nonlocal_bind") // It is off by default.
+		m.AnyAddress = m.AnyAddress || strings.TrimSpace(string(allowed)) == "1"
+	}
+
+	// Only the descriptors of a process show that it holds a socket. A node has a million of those, so
+	// they are read for etcd, and for others only if a port matters (nameHolders).
+	m.sockets = listening("/proc/self")
+	for _, p := range m.processes {
+		m.own(p)
+	}
+}
+
+// listening returns the TCP sockets that listen in the network of a process, by the name of their descriptors.
+func listening(process string) map[string]*host.Listener {
+	const stateListen = "0A" // See Documentation/networking/proc_net_tcp.rst of Linux.
+	sockets := map[string]*host.Listener{}
+	for _, file := range []string{"/net/tcp", "/net/tcp6"} {
+		for _, fields := range table(process+file, strings.Fields) {
+			if len(fields) > 9 && fields[3] == stateListen {
+				sockets["socket:["+fields[9]+"]"] = &host.Listener{Address: parseSocket(fields[1])}
+			}
+		}
+	}
+	return sockets
+}
+
+// parseSocket parses 0100007F:094B, whose address has words in the byte order of the processor.
+func parseSocket(text string) netip.AddrPort {
+	words, hexPort, _ := strings.Cut(text, ":")
+	raw, _ := hex.DecodeString(words) // What is malformed gives an invalid address, which matches none.
+	for i := 0; i+4 <= len(raw); i += 4 {
+		binary.NativeEndian.PutUint32(raw[i:], binary.BigEndian.Uint32(raw[i:]))
+	}
+
+	address, _ := netip.AddrFromSlice(raw)
+	port, _ := strconv.ParseUint(hexPort, 16, 16)
+	return netip.AddrPortFrom(address.Unmap(), uint16(port))
+}
+
+// held returns those of the sockets that the process has open.
+func (p *process) held(sockets map[string]*host.Listener) (its []*host.Listener) {
+	descriptors, _ := os.ReadDir(p.path("fd")) // Those of other users are only root's to see.
+	for _, d := range descriptors {
+		if name, _ := os.Readlink(p.path("fd/" + d.Name())); sockets[name] != nil {
+			its = append(its, sockets[name])
+		}
+	}
+	return its
+}
+
+func (m *machine) own(p *process) {
+	for _, l := range p.held(m.sockets) {
+		l.PID, l.Program = p.pid, cluster.SafeLabel(strings.TrimSpace(p.text("comm")))
+	}
+}
+
+// nameHolders finds the programs that listen where a member wants to.
+func (m *machine) nameHolders() {
+	unnamed := func(l *host.Listener) bool {
+		return l.PID == 0 && slices.ContainsFunc(m.Members, func(member *host.Member) bool { return member.Wants(l.Address) })
+	}
+
+	var open []*host.Listener
+	for _, l := range m.sockets {
+		open = append(open, l)
+	}
+	if slices.ContainsFunc(open, unnamed) {
+		for _, p := range allProcesses() {
+			if m.own(p); !slices.ContainsFunc(open, unnamed) {
+				break
+			}
+		}
+	}
+
+	for _, l := range open {
+		m.Listeners = append(m.Listeners, *l)
+	}
+	slices.SortFunc(m.Listeners, func(a, b host.Listener) int { return a.Address.Compare(b.Address) })
+}
+
+// containerBridge matches the interfaces behind which Docker, Podman and CNI plugins have the containers of this host.
+var containerBridge = regexp.MustCompile(`^(docker\d|br-[0-9a-f]{12}$|(cni-)?podman\d|cni\d)`)
+
+// reach says at which addresses we may connect to a process, and where it listens.
+type reach struct {
+	sockets   []netip.AddrPort // empty if they are unknown
+	addresses []netip.Addr     // of its own network, if it has one
+}
+
+// reachOf looks at the network of a process. With a network of its own, a stranger can give itself any address, so
+// only those count that lead to a container of this host.
+func (m *machine) reachOf(c *candidate) (r reach) {
+	if c.process == nil {
+		return r
+	}
+
+	sockets := m.sockets
+	if c.OwnNetwork {
+		sockets = listening(c.process.path(""))
+	}
+	for _, l := range c.process.held(sockets) {
+		r.sockets = append(r.sockets, l.Address)
+	}
+	slices.SortFunc(r.sockets, netip.AddrPort.Compare)
+	if !c.OwnNetwork {
+		return r
+	}
+
+	var last netip.Addr
+	for _, fields := range table(c.process.path("net/fib_trie"), strings.Fields) {
+		if address, err := netip.ParseAddr(fields[len(fields)-1]); err == nil {
+			last = address
+		} else if slices.Equal(fields, []string{"/32", "host", "LOCAL"}) && !last.IsLoopback() && (!c.Foreign || behindBridge(last)) {
+			r.addresses = append(r.addresses, last)
+		}
+	}
+	return r
+}
+
+func behindBridge(address netip.Addr) bool {
+	interfaces, _ := net.Interfaces() // Without them, no address is.
+	for _, i := range interfaces {
+		subnets, _ := i.Addrs()
+		for _, subnet := range subnets {
+			prefix, err := netip.ParsePrefix(subnet.String())
+			if err == nil && containerBridge.MatchString(i.Name) && prefix.Contains(address) && prefix.Addr() != address {
+				return true
+			}
+		}
+	}
+	return false
+}

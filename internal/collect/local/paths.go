@@ -1,0 +1,173 @@
+package local
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// confined reports whether we look at the member from within its root directory, as its user.
+func (c *candidate) confined() bool { return c.Foreign || c.InContainer }
+
+// locate returns where we find a path of the member's settings, and the volume that has it. The path is "" if
+// none has. Outside of a pod, the volume is the root directory.
+func (c *candidate) locate(name string) (string, volume) {
+	if !filepath.IsAbs(name) && !c.confined() {
+		name = filepath.Join("/", c.dir, name)
+	}
+	if c.volumes == nil {
+		return name, volume{onHost: "/"}
+	}
+
+	name = filepath.Clean(name)
+	for _, v := range c.volumes {
+		if rest, ok := strings.CutPrefix(name+"/", strings.TrimSuffix(v.inside, "/")+"/"); ok && v.onHost != "" {
+			return filepath.Join(v.onHost, rest), v
+		} else if ok {
+			return "", v
+		}
+	}
+	return "", volume{}
+}
+
+// need is a permission that etcd needs for a file or directory.
+type need struct {
+	path        string
+	permissions uint32
+}
+
+// pathOf looks at a path of the settings. needs returns what etcd needs there, if it exists. If it does
+// not, and etcd would create it, the directory above must allow that.
+func (m *machine) pathOf(c *candidate, name string, created bool, needs func(path string) []need) host.Path {
+	at, v := c.locate(name)
+	p := host.Path{Name: name, OnHost: at, ReadOnly: v.readOnly}
+	if at == "" {
+		if v.inside != "" {
+			p.Unchecked = "its volume is not a directory of the host"
+		}
+		return p
+	}
+
+	var needed []need
+	switch info, err := os.Stat(at); {
+	case err == nil:
+		p.Mode, needed = info.Mode(), needs(at)
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+		p.Missing = true
+		if above := existingAbove(at); created && below(above, v.onHost) {
+			needed = []need{{above, toChange | toEnter}}
+		}
+	default:
+		p.Unchecked = textfile.Reason(err).Error()
+		p.Denied = errors.Is(err, fs.ErrPermission) && !c.confined()
+	}
+
+	if user, known := c.User.Get(); known && user.ID != 0 && !c.confined() && len(needed) > 0 {
+		p.Refused = m.refusal(user, v.onHost, needed)
+	}
+	return p
+}
+
+func existingAbove(path string) string {
+	for !exists(path) && filepath.Dir(path) != path {
+		path = filepath.Dir(path)
+	}
+	return path
+}
+
+// refusal asks the kernel, as the user, so that access lists count, too. It returns the first file or directory
+// that lacks a permission; nil if none does, or if only root could tell.
+func (m *machine) refusal(user host.User, base string, needed []need) *host.Refusal {
+	start, release, err := anchor(base)
+	if err != nil {
+		return nil
+	}
+	defer release()
+	denied := func(path string, permissions uint32) bool {
+		rest, _ := filepath.Rel(base, path) // Both are absolute.
+		return errors.Is(mayUse(filepath.Join(start, rest), permissions), fs.ErrPermission)
+	}
+
+	refused, above := "", false
+	_ = asUser(user, "", "", func() {
+		for _, n := range needed {
+			if !denied(n.path, n.permissions) {
+				continue
+			}
+			refused = n.path
+			for dir := filepath.Dir(n.path); len(dir) >= len(base) && dir != "/" && denied(dir, toEnter); dir = filepath.Dir(dir) {
+				refused, above = dir, len(dir) < len(needed[0].path)
+			}
+			return
+		}
+	})
+
+	info, err := os.Stat(refused)
+	if err != nil {
+		return nil
+	}
+	owner, _, _ := ownerOf(info)
+	return &host.Refusal{Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}
+}
+
+// readConfigFiles adds the keys of the configuration file to the settings of the next start and of the process.
+func (m *machine) readConfigFiles(c *candidate) {
+	c.Files = map[string]host.File{}
+	if file, ok := m.addKeys(c, &c.Settings); ok {
+		c.Files["config-file"] = file
+	}
+	if c.Process == nil {
+		return
+	}
+
+	if file, ok := m.addKeys(c, &c.Process.Settings); ok && !c.generated {
+		info, err := os.Stat(file.OnHost)
+		c.Process.FileChanged = err != nil || info.ModTime().Sub(c.Process.Started) > clockSlack && !c.Process.Started.IsZero()
+	}
+}
+
+func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bool) {
+	setting, named := s.ConfigFile()
+	if !named || setting.Unresolved {
+		s.Partial = s.Partial || named
+		return host.File{}, false
+	}
+
+	// Its keys are all that counts, so it no longer matters what else we could not see.
+	file, text := m.fileOf(c, setting.Value)
+	if why := m.accounts.otherWriter(file.OnHost, c.User.V); !c.confined() && text != nil && why != "" {
+		file.Unchecked, text = why, nil
+	}
+	keys, err := host.Keys(setting.Value, text)
+	if err != nil {
+		file.Invalid = err.Error()
+	}
+
+	*s = host.Settings{All: append(s.All[:len(s.All):len(s.All)], keys...), Partial: text == nil || err != nil}
+	return file, true
+}
+
+// fileOf looks at a file that etcd reads, and returns its content; nil if we cannot read it.
+func (m *machine) fileOf(c *candidate, name string) (host.File, []byte) {
+	file := host.File{Path: m.pathOf(c, name, false, func(path string) []need { return []need{{path, toRead}} })}
+	if file.OnHost == "" || file.Missing || file.Unchecked != "" {
+		return file, nil
+	}
+
+	text, err := readFile(file.OnHost)
+	switch {
+	case file.Mode.IsDir():
+		file.Invalid = "it is a directory"
+	case err != nil:
+		file.Unchecked, file.Denied = textfile.Reason(err).Error(), errors.Is(err, fs.ErrPermission) && !c.confined()
+	default:
+		return file, append([]byte{}, text...)
+	}
+	return file, nil
+}

@@ -1,0 +1,230 @@
+package local
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+const (
+	usualManifests = "/etc/kubernetes/manifests"
+	kubeletConfig  = "/var/lib/kubelet/config.yaml"
+)
+
+// volume is a mount of a static pod.
+type volume struct {
+	inside, onHost string // onHost is "" unless it is a hostPath
+	readOnly       bool
+}
+
+// findStaticPods reads the manifests as the kubelet does: all files in its directory whose names do not begin
+// with a dot (pkg/kubelet/config/file.go).
+func (m *machine) findStaticPods() {
+	dirs := []string{usualManifests}
+	if text, err := readFile(kubeletConfig); err == nil {
+		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.trusts(host.User{}, kubeletConfig) {
+			dirs[0] = cmp.Or(host.At(top, "staticPodPath").Value, usualManifests)
+		}
+	}
+	dirs = append(dirs, m.rancherOf(platform.RKE2).dataDir+"/agent/pod-manifests")
+
+	for _, dir := range dirs {
+		entries, err := os.ReadDir(dir)
+		m.unread(dir, err)
+
+		// The usual name comes first, and with it the manifest that people take for the only one.
+		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(len(a.Name()), len(b.Name())) })
+		byPod := map[string]*candidate{}
+		for _, entry := range entries {
+			if strings.HasPrefix(entry.Name(), ".") || entry.IsDir() {
+				continue
+			}
+
+			switch c, pod := m.readManifest(filepath.Join(dir, entry.Name())); {
+			case c == nil:
+			case byPod[pod] != nil:
+				byPod[pod].Twins = append(byPod[pod].Twins, c.Definition)
+			case pod == "" && len(byPod) > 0: // A broken copy, which the kubelet passes over.
+			default:
+				byPod[pod], m.found = c, append(m.found, c)
+			}
+		}
+	}
+}
+
+var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:\s*"?etcd\b`)
+
+// readManifest returns the member in a manifest, and the name of its pod; nil if it has none.
+func (m *machine) readManifest(file string) (_ *candidate, pod string) {
+	content, err := readFile(file)
+	if strings.Contains(filepath.Base(file), "etcd") {
+		m.unread(file, err)
+	}
+	if !mentionsEtcd.Match(content) || !m.trusts(host.User{}, file) {
+		return nil, ""
+	}
+
+	c := &candidate{volumes: []volume{}}
+	c.Definition, c.Wanted, c.Site = file, true, platform.Site{Name: platform.Kubeadm, Manifest: file}
+	c.User = cluster.Known(host.User{Name: "root"})
+	top, err := host.ParseYAML(file, content)
+	if err != nil {
+		c.Settings.Partial = true
+		c.Flaws = []host.Flaw{{Text: "the kubelet ignores its manifest: " + err.Error(), Fatal: true, Mend: "Correct the YAML there. Indent with spaces only."}}
+		if !strings.Contains(filepath.Base(file), "etcd") {
+			return nil, ""
+		}
+		return c, ""
+	}
+
+	spec := host.At(top, "spec")
+	i := slices.IndexFunc(host.At(spec, "containers").Content, c.readContainer)
+	if i < 0 {
+		return nil, ""
+	}
+	container := host.At(spec, "containers").Content[i]
+	c.image, c.dir, c.OwnNetwork = host.At(container, "image").Value, host.At(container, "workingDir").Value, host.At(spec, "hostNetwork").Value != "true"
+	c.Prepared = len(host.At(spec, "initContainers").Content) > 0
+	c.readVolumes(spec, container)
+	m.readPodUser(c, spec, container)
+
+	namespace, name := cmp.Or(host.At(top, "metadata", "namespace").Value, "default"), host.At(top, "metadata", "name").Value
+	c.Log.Files = lastLogs(namespace, name, host.At(container, "name").Value)
+	m.placePod(c, namespace)
+	return c, namespace + "/" + name
+}
+
+// placePod tells the platforms apart that run etcd as a static pod.
+func (m *machine) placePod(c *candidate, namespace string) {
+	switch rke2 := m.rancherOf(platform.RKE2); {
+	case strings.HasPrefix(c.Definition, rke2.dataDir+"/"):
+		c.Site, c.clientPairs = platform.Site{Name: platform.RKE2}, rke2.clientPairs()
+	case namespace == "openshift-etcd":
+		c.Site.Name = platform.OpenShift
+	}
+}
+
+// readContainer takes the settings from a container if it runs etcd.
+func (c *candidate) readContainer(container *yaml.Node) bool {
+	var flaws []host.Flaw
+	word := func(n *yaml.Node, prefix string) host.Word {
+		w := host.Word{Text: prefix + n.Value, Origin: host.Origin{File: c.Definition, Line: n.Line}}
+		if n.Style&yaml.LiteralStyle != 0 {
+			w.Origin.Line++
+		}
+		if n.Kind != 0 && !host.IsText(n) && n.ShortTag() != "!!null" {
+			flaws = append(flaws, host.Flaw{Origin: w.Origin, Text: "the kubelet ignores its manifest, in which a value is not a string", Fatal: true,
+				Mend: "Write " + w.Origin.String() + " as one string: a flag as --name=value, and a number in quotes."})
+		}
+		return w
+	}
+
+	var environment variables
+	for _, v := range host.At(container, "env").Content {
+		w := word(host.At(v, "value"), host.At(v, "name").Value+"=")
+		w.Origin.Line, w.Unresolved = cmp.Or(w.Origin.Line, v.Line), host.At(v, "valueFrom").Kind != 0
+		environment = append(environment, environment.expand(w, inPod))
+	}
+
+	var command []host.Word
+	for _, n := range slices.Concat(host.At(container, "command").Content, host.At(container, "args").Content) {
+		if w := word(n, ""); strings.Contains(w.Text, "\n") { // A script has its own $(...).
+			command = append(command, w)
+		} else {
+			command = append(command, environment.expand(w, inPod))
+		}
+	}
+
+	_, settings, ok := etcdIn(command, environment)
+	if ok {
+		c.Settings, c.Flaws = settings, flaws
+		if cert := environment.value("ETCDCTL_CERT"); cert != "" {
+			c.clientPairs = []pair{{cert: cert, key: environment.value("ETCDCTL_KEY"), inside: true}}
+		}
+	}
+	return ok
+}
+
+func (c *candidate) readVolumes(spec, container *yaml.Node) {
+	all := host.At(spec, "volumes").Content
+	for _, mount := range host.At(container, "volumeMounts").Content {
+		name := host.At(mount, "name").Value
+		i := slices.IndexFunc(all, func(v *yaml.Node) bool { return host.At(v, "name").Value == name })
+		if i < 0 {
+			c.Flaws = append(c.Flaws, host.Flaw{Origin: host.Origin{File: c.Definition, Line: mount.Line}, Fatal: true,
+				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " and does not have it"})
+			continue
+		}
+
+		v := volume{inside: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.At(mount, "readOnly").Value == "true"}
+		if path := host.At(all[i], "hostPath", "path"); path.Value != "" {
+			v.onHost = filepath.Join(path.Value, host.At(mount, "subPath").Value)
+			kind := host.At(all[i], "hostPath", "type").Value
+			if _, err := os.Stat(path.Value); errors.Is(err, fs.ErrNotExist) && (kind == "Directory" || kind == "File") {
+				c.Flaws = append(c.Flaws, host.Flaw{Origin: host.Origin{File: c.Definition, Line: path.Line}, Fatal: true,
+					Text: "the kubelet cannot mount " + path.Value + ", which is missing", Mend: "Put " + path.Value + " back, or correct the volume."})
+			}
+		}
+		c.volumes = append(c.volumes, v)
+	}
+
+	// The deepest mount hides the others.
+	slices.SortStableFunc(c.volumes, func(a, b volume) int { return cmp.Compare(len(b.inside), len(a.inside)) })
+}
+
+func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
+	setting := func(key string) string {
+		return cmp.Or(host.At(container, "securityContext", key).Value, host.At(spec, "securityContext", key).Value, "0")
+	}
+
+	id := max(number(setting("runAsUser")), 0)
+	user := host.User{ID: id, Group: max(number(setting("runAsGroup")), 0), Name: m.accounts.name(id)}
+	for _, group := range host.At(spec, "securityContext", "supplementalGroups").Content {
+		user.Groups = append(user.Groups, number(group.Value))
+	}
+	c.User = cluster.Known(user)
+}
+
+// lastLogs returns the log of the container that wrote last, as the CRI keeps it. A pod has a directory for
+// each version of its manifest, and a file for each restart.
+func lastLogs(namespace, pod, container string) []string {
+	var newest []string
+	var written int64
+	for _, file := range glob("/var/log/pods/" + namespace + "_" + pod + "-*/" + container + "/*.log") {
+		if info, err := os.Stat(file); err == nil && info.Size() > 0 && info.ModTime().UnixNano() >= written {
+			newest, written = []string{file}, info.ModTime().UnixNano()
+		}
+	}
+	return newest
+}
+
+// findParkedManifest finds the member of kubeadm that somebody has stopped by moving its manifest away.
+func (m *machine) findParkedManifest() {
+	const manifest = usualManifests + "/etcd.yaml"
+	defined := func(c *candidate) bool { return !c.confined() }
+	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
+		return
+	}
+
+	for _, parked := range []string{"/root/etcd.yaml", "/etc/kubernetes/etcd.yaml", "/tmp/etcd.yaml"} {
+		if c, _ := m.readManifest(parked); c != nil {
+			c.Site.Manifest, c.Log = manifest, host.Log{}
+			c.Flaws = append(c.Flaws, host.Flaw{Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
+				Mend: "If it should run, move that file to " + usualManifests + "."})
+			m.found = append(m.found, c)
+			return
+		}
+	}
+	m.note("This host has kubeadm's certificates for etcd, but %s is missing.", manifest)
+}

@@ -1,0 +1,234 @@
+package local
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// etcdProgram matches the names that people give to the binary of etcd.
+var etcdProgram = regexp.MustCompile(`^etcd(-?v?[\d.]+)?$`)
+
+// process is one that is, or runs, a member.
+type process struct {
+	pid, parent int
+	name        string // as the kernel knows it
+	args        []string
+	user        host.User
+	taken       bool // by a member
+}
+
+func (p *process) path(name string) string { return "/proc/" + strconv.Itoa(p.pid) + "/" + name }
+
+// text returns a file of the process; "" if it has ended, or is not ours to read.
+func (p *process) text(name string) string {
+	text, _ := readFile(p.path(name))
+	return string(text)
+}
+
+func allProcesses() (all []*process) {
+	entries, _ := os.ReadDir("/proc") // Without it, there are only definitions.
+	for _, entry := range entries {
+		if pid := number(entry.Name()); pid > 0 {
+			all = append(all, &process{pid: pid})
+		}
+	}
+	return all
+}
+
+func readProcesses(a accounts) (found []*process) {
+	for _, p := range allProcesses() {
+		p.name = strings.TrimSpace(p.text("comm"))
+		if !etcdProgram.MatchString(p.name) && !slices.Contains([]string{"k3s-server", "k3s", "k0s"}, p.name) {
+			continue
+		}
+
+		p.args = strings.Split(strings.TrimRight(p.text("cmdline"), "\x00"), "\x00")
+		proxy := len(p.args) > 1 && (p.args[1] == "grpc-proxy" || p.args[1] == "gateway")
+		if p.args[0] != "" && !proxy && p.readStatus(a) {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// readStatus takes the real IDs, which a program with the setuid bit does not get.
+func (p *process) readStatus(a accounts) (ok bool) {
+	for _, fields := range table(p.path("status"), strings.Fields) {
+		switch values := fields[1:]; {
+		case len(values) == 0:
+		case fields[0] == "PPid:":
+			p.parent = number(values[0])
+		case fields[0] == "Uid:":
+			p.user.ID, p.user.Name, ok = number(values[0]), a.name(number(values[0])), true
+		case fields[0] == "Gid:":
+			p.user.Group = number(values[0])
+		case fields[0] == "Groups:":
+			for _, group := range values {
+				p.user.Groups = append(p.user.Groups, number(group))
+			}
+		}
+	}
+	return ok
+}
+
+// genuine rules out programs such as sudo, which run as root under a name and with arguments that their caller chooses.
+func (p *process) genuine() bool {
+	info, err := os.Stat(p.path("exe"))
+	if err != nil {
+		return os.Geteuid() != 0 // Other users may not look, and have no rights that could be abused.
+	}
+	return info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) == 0
+}
+
+// shares reports whether the process has our namespace of that kind. If we may not look, it is taken to.
+func (p *process) shares(namespace string) bool {
+	ours, _ := os.Readlink("/proc/self/ns/" + namespace)
+	its, err := os.Readlink(p.path("ns/" + namespace))
+	return err != nil || its == ours
+}
+
+// started follows proc(5): the 22nd field of stat has the ticks since the boot, of which a second has 100.
+func (p *process) started() time.Time {
+	stat := p.text("stat")
+	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
+	uptime := table("/proc/uptime", strings.Fields)
+	if len(fields) < 20 || len(uptime) == 0 {
+		return time.Time{}
+	}
+
+	up, _ := time.ParseDuration(uptime[0][0] + "s") // The kernel writes a number.
+	return time.Now().Add(time.Duration(number(fields[19]))*10*time.Millisecond - up)
+}
+
+func (p *process) settings() host.Settings {
+	words := func(what string, texts []string) (all []host.Word) {
+		for _, text := range texts {
+			all = append(all, host.Word{Text: text, Origin: host.Origin{File: what + " of process " + strconv.Itoa(p.pid)}})
+		}
+		return all
+	}
+
+	environment, err := readFile(p.path("environ"))
+	s := host.NewSettings(words("the arguments", p.args[1:]), words("the environment", strings.Split(string(environment), "\x00")))
+	s.Partial = err != nil
+	return s
+}
+
+// run makes a process that of a member.
+func (c *candidate) run(p *process, settings host.Settings) {
+	p.taken, c.process, c.Process = true, p, &host.Process{PID: p.pid, Started: p.started(), Settings: settings}
+}
+
+// findProcesses gives the definitions their processes, and makes a member of each that is left.
+func (m *machine) findProcesses() {
+	var members []*process
+	for _, p := range m.processes {
+		if etcdProgram.MatchString(p.name) && p.genuine() {
+			members = append(members, p)
+		}
+	}
+
+	for least := inItsUnit; least >= onlyTheUser; least-- {
+		for _, c := range m.found {
+			for _, p := range members {
+				if c.process == nil && !p.taken && c.likeness(p) >= least {
+					c.run(p, p.settings())
+				}
+			}
+		}
+	}
+
+	// Ours and root's come first, so that strangers cannot crowd them out.
+	slices.SortStableFunc(members, func(a, b *process) int { return cmp.Compare(min(a.user.ID, 1), min(b.user.ID, 1)) })
+	strangers := 0
+	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.taken }) {
+		c := bareProcess(p)
+		if c.confined() {
+			if strangers++; strangers > maxStrangers {
+				m.note("Only %d processes of containers and other users were looked at.", maxStrangers)
+				continue
+			}
+		}
+		m.found = append(m.found, c)
+	}
+}
+
+// How sure it is that a process belongs to a definition.
+const (
+	notItsProcess = iota
+	onlyTheUser
+	sameName
+	sameData
+	inItsUnit
+)
+
+func (c *candidate) likeness(p *process) int {
+	user, known := c.User.Get()
+	inUnit := c.Site.Unit != "" && strings.Contains(p.text("cgroup"), "/system.slice/"+c.Site.Unit+".service\n")
+	switch {
+	case inUnit: // Only root can put a process there.
+		return inItsUnit
+	case !known || user.ID != p.user.ID || p.shares("net") == c.OwnNetwork:
+		return notItsProcess
+	}
+
+	its := p.settings()
+	same := func(name string) bool {
+		ours, set := c.Settings.Lookup(name)
+		return set && ours.Value == its.Value(name)
+	}
+	file, hasFile := c.Settings.ConfigFile()
+	itsFile, _ := its.ConfigFile()
+	switch {
+	case hasFile && file.Value == itsFile.Value, same("data-dir"):
+		return sameData
+	case same("name"):
+		return sameName
+	case c.Settings.Partial, its.Partial && len(its.All) == 0, len(its.All)+len(c.Settings.All) == 0:
+		return onlyTheUser
+	}
+	return notItsProcess
+}
+
+// bareProcess returns the member of a process that no definition describes.
+func bareProcess(p *process) *candidate {
+	c := &candidate{program: p.path("exe")}
+	c.run(p, p.settings())
+	c.Settings, c.User = c.Process.Settings, cluster.Known(p.user)
+	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.shares("net")
+	c.InContainer = !p.shares("mnt")
+
+	if !c.Foreign {
+		c.Site.Name = platform.Infer(c.Settings.Value("cert-file"))
+		if c.Site.Name != platform.RKE1 { // Any other would have been found by its definition.
+			c.Site.Name = ""
+		}
+	}
+	if !c.confined() {
+		c.dir, _ = os.Readlink(p.path("cwd")) // Without it, relative paths count from the root.
+	}
+	return c
+}
+
+// server returns root's process of a distribution that has one of these names; nil if there is none.
+func (m *machine) server(command string, names ...string) *process {
+	for _, p := range m.processes {
+		words := strings.Fields(strings.Join(p.args, " ")) // k3s writes its command as one argument.
+		runs := slices.Contains(words, command) || path.Base(words[0]) == names[0]+"-"+command
+		if slices.Contains(names, p.name) && runs && p.user.ID == 0 && p.shares("net") && p.genuine() {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,211 @@
+package local
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// unitPath is where systemd looks for units, the first winning (systemd.unit(5), "Unit File Load Path").
+var unitPath = []string{
+	"/etc/systemd/system.control", "/run/systemd/system.control", "/run/systemd/transient", "/etc/systemd/system", "/run/systemd/system",
+	"/run/systemd/generator", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system",
+}
+
+// ofInterest matches the name or the command of a unit that may run a member.
+var ofInterest = regexp.MustCompile(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
+
+// unit is a service of systemd, with its drop-ins.
+type unit struct {
+	name    string   // without .service
+	files   []string // the unit first
+	enabled bool
+	// service has the assignments of each key in [Service], since the last one that emptied it.
+	service map[string][]host.Word
+}
+
+func (u *unit) last(key string) host.Word {
+	if values := u.service[key]; len(values) > 0 {
+		return values[len(values)-1]
+	}
+	return host.Word{}
+}
+
+// readUnits reads the services that may have to do with etcd.
+func (m *machine) readUnits() (units []*unit) {
+	files, enabled := map[string]string{}, map[string]bool{}
+	for _, dir := range slices.Backward(unitPath) {
+		for _, file := range glob(dir + "/*.service") {
+			files[filepath.Base(file)] = file
+		}
+		for _, link := range slices.Concat(glob(dir+"/*.wants/*.service"), glob(dir+"/*.requires/*.service")) {
+			enabled[filepath.Base(link)] = true
+		}
+	}
+	for name := range enabled {
+		if prefix, _, instance := strings.Cut(name, "@"); instance && files[name] == "" {
+			files[name] = files[prefix+"@.service"]
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		target, _ := os.Readlink(files[name]) // Most are no links.
+		alias := filepath.Base(target) != name && files[filepath.Base(target)] != "" && !strings.Contains(name, "@")
+		if target == os.DevNull && etcdProgram.MatchString(strings.TrimSuffix(name, ".service")) {
+			m.note("The unit %s is masked, so systemd does not start it.", name)
+		}
+		if files[name] == "" || alias || target == os.DevNull || strings.HasSuffix(name, "@.service") {
+			continue
+		}
+
+		if text, _ := readFile(files[name]); ofInterest.MatchString(name) || ofInterest.Match(text) {
+			units = append(units, m.readUnit(name, files[name], enabled[name]))
+		}
+	}
+	return units
+}
+
+func (m *machine) readUnit(name, file string, enabled bool) *unit {
+	dropIns := map[string]string{}
+	for _, dir := range slices.Backward(unitPath) {
+		for _, of := range []string{"service", filepath.Base(file), name} {
+			for _, dropIn := range glob(dir + "/" + strings.ReplaceAll(of, `\`, `\\`) + ".d/*.conf") {
+				dropIns[filepath.Base(dropIn)] = dropIn
+			}
+		}
+	}
+
+	u := &unit{name: strings.TrimSuffix(name, ".service"), files: []string{file}, enabled: enabled, service: map[string][]host.Word{}}
+	for _, dropIn := range slices.Sorted(maps.Keys(dropIns)) {
+		if target, _ := os.Readlink(dropIns[dropIn]); target != os.DevNull {
+			u.files = append(u.files, dropIns[dropIn])
+		}
+	}
+	for _, file := range u.files {
+		text, _ := m.readDefinition(file)
+		u.parse(file, text)
+	}
+	return u
+}
+
+func glob(pattern string) []string {
+	matches, _ := filepath.Glob(pattern) // A malformed pattern matches nothing.
+	return matches
+}
+
+// parse follows systemd.syntax(7). A continued line keeps its line breaks, so that each word knows its line.
+func (u *unit) parse(file, text string) {
+	section := ""
+	lines := strings.Split(strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), "\n")
+	for i := 0; i < len(lines); i++ {
+		line, origin := strings.TrimLeft(lines[i], " \t"), host.Origin{File: file, Line: i + 1}
+		if isComment(line) {
+			continue
+		}
+
+		for continued := strings.HasSuffix(line, `\`); continued; {
+			line = strings.TrimSuffix(line, `\`) + " \n"
+			if i++; i < len(lines) && isComment(strings.TrimSpace(lines[i])) {
+				continue
+			}
+			if continued = i < len(lines); continued {
+				line, continued = line+lines[i], strings.HasSuffix(lines[i], `\`)
+			}
+		}
+
+		key, value, assigns := strings.Cut(line, "=")
+		switch key = strings.TrimSpace(key); {
+		case strings.HasPrefix(key, "["):
+			section = key
+		case section != "[Service]":
+		case strings.HasPrefix(key, "--"): // The line before lacks its backslash, or has a space after it.
+			u.service[strayFlags] = append(u.service[strayFlags], host.Word{Text: strings.Fields(key)[0], Origin: origin})
+		case assigns && strings.TrimSpace(value) == "":
+			delete(u.service, key)
+		case assigns:
+			u.service[key] = append(u.service[key], u.specified(host.Word{Text: strings.Trim(value, " \t"), Origin: origin}))
+		}
+	}
+}
+
+// strayFlags is the key for lines that were meant to continue a command.
+const strayFlags = "--"
+
+func isComment(line string) bool { return strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") }
+
+// unresolved stands for a specifier whose value we do not know.
+const unresolved = "\x00"
+
+var specifier = regexp.MustCompile(`%[%a-zA-Z]`)
+
+// specified replaces the specifiers of systemd.unit(5).
+func (u *unit) specified(w host.Word) host.Word {
+	name, _ := os.Hostname() // Without it, the name is unresolved.
+	short, _, _ := strings.Cut(name, ".")
+	prefix, instance, _ := strings.Cut(u.name, "@")
+	known := map[string]string{
+		"%%": "%", "%H": name, "%l": short, "%n": u.name + ".service", "%N": u.name, "%p": prefix, "%i": instance,
+		"%S": "/var/lib", "%E": "/etc", "%t": "/run", "%L": "/var/log",
+	}
+
+	w.Text = specifier.ReplaceAllStringFunc(w.Text, func(s string) string { return cmp.Or(known[s], unresolved) })
+	return w
+}
+
+// words returns the words of an assignment.
+func words(value host.Word) []host.Word {
+	all := split(value.Text, value.Origin, false)
+	for i := range all {
+		all[i].Unresolved = strings.Contains(all[i].Text, unresolved)
+	}
+	return all
+}
+
+// parseEnvironment reads a file of variables as systemd does (systemd.exec(5), EnvironmentFile=). A comment
+// after a value is a part of it.
+func parseEnvironment(file, text string) (all variables, flaws []host.Flaw) {
+	lines := strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
+	for i := 0; i < len(lines); i++ {
+		origin := host.Origin{File: file, Line: i + 1}
+		name, value, assigns := strings.Cut(strings.TrimSpace(lines[i]), "=")
+		if name = strings.TrimSpace(name); !assigns || isComment(name) {
+			continue
+		}
+
+		for value = strings.TrimSpace(value); i+1 < len(lines) && continues(value); i++ {
+			value += "\n" + lines[i+1]
+		}
+		if variableName.MatchString(name) {
+			all = append(all, host.Word{Text: name + "=" + unquoted(value), Origin: origin})
+		} else if exported, ok := strings.CutPrefix(name, "export ETCD_"); ok {
+			flaws = append(flaws, host.Flaw{
+				Origin: origin, Text: "systemd ignores ETCD_" + exported + ", because its line begins with export",
+				Mend: "Remove the word export in " + origin.String() + ".",
+			})
+		}
+	}
+	return all, flaws
+}
+
+// continues reports whether a value goes on in the next line: after a backslash, or within its quotes.
+func continues(value string) bool {
+	quoted := value != "" && (value[0] == '"' || value[0] == '\'')
+	return strings.HasSuffix(value, `\`) || quoted && strings.Count(strings.ReplaceAll(value, `\"`, ""), value[:1])%2 == 1
+}
+
+func unquoted(value string) string {
+	value = strings.TrimSpace(strings.ReplaceAll(value, "\\\n", ""))
+	if value == "" || value[0] != '"' && value[0] != '\'' {
+		return value
+	}
+
+	value = strings.ReplaceAll(value, `\"`, unresolved)
+	inner, rest, _ := strings.Cut(value[1:], value[:1])
+	return strings.ReplaceAll(inner, unresolved, `"`) + unquoted(rest)
+}

@@ -1,0 +1,45 @@
+package config
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// Render returns a file with the clusters of a configuration, and the place of its history.
+func Render(f *File) []byte {
+	var b strings.Builder
+	b.WriteString("# The members on other hosts are discovered. List them, too, so that they are found while this one is down.\n")
+	clusters, indent := f.Clusters(), "  "
+	if len(clusters) == 1 {
+		b.WriteString("etcd:\n")
+	} else {
+		b.WriteString("clusters:\n")
+		indent = "    "
+	}
+
+	// JSON is YAML, and quotes whatever a path or a name has in it.
+	line := func(prefix, key string, value any) {
+		if text, err := json.Marshal(value); err == nil && string(text) != `""` && string(text) != "null" {
+			fmt.Fprintf(&b, "%s%s: %s\n", prefix, key, text)
+		}
+	}
+	for _, c := range clusters {
+		line(strings.Replace(indent, "    ", "  - ", 1), "name", c.Name)
+		line(indent, "platform", c.Site.Name)
+		line(indent, "endpoints", c.Endpoints)
+		line(indent, "metrics_urls", c.MetricsURLs)
+		if c.TLS.Enabled {
+			b.WriteString(indent + "# The user of etcd-monitor must be able to read these files: see docs/installation.md.\n" + indent + "tls:\n")
+			line(indent+"  ", "ca_file", c.TLS.CAFile)
+			line(indent+"  ", "cert_file", c.TLS.CertFile)
+			line(indent+"  ", "key_file", c.TLS.KeyFile)
+		}
+	}
+
+	if path := get[string](f.c.doc, "storage.path"); path != "" {
+		b.WriteString("\nstorage:\n")
+		line("  ", "path", path)
+	}
+	return []byte(b.String())
+}

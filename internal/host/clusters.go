@@ -1,0 +1,235 @@
+package host
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// DefaultSocket is where config.DefaultEndpoint leads.
+var DefaultSocket = netip.MustParseAddrPort("127.0.0.1:2379")
+
+// Clusters returns the host once for each cluster that somebody on this machine is likely to mean, with the
+// members of the rest as Others.
+func (h *Host) Clusters() (clusters []*Host) {
+	best := unreachable
+	for _, m := range h.Members {
+		best = min(best, h.rank(m))
+	}
+
+	var taken []*Member
+	for _, m := range h.Members {
+		if best < unreachable && h.rank(m) == best && !slices.Contains(taken, m) {
+			clusters = append(clusters, h.With(m))
+			taken = append(taken, clusters[len(clusters)-1].Members...)
+		}
+	}
+
+	for i, c := range clusters { // The rest is named once.
+		c.Others = slices.DeleteFunc(c.Others, func(m *Member) bool { return i > 0 || slices.Contains(taken, m) })
+	}
+	return clusters
+}
+
+// With returns the host with the cluster of one member, or with none for nil.
+func (h *Host) With(member *Member) *Host {
+	chosen := *h
+	chosen.Members, chosen.Others = nil, nil
+	for _, m := range h.Members {
+		if m == member || member != nil && together(m, member) {
+			chosen.Members = append(chosen.Members, m)
+		} else {
+			chosen.Others = append(chosen.Others, m)
+		}
+	}
+	return &chosen
+}
+
+// The ranks of members, the most likely first.
+const (
+	ofTheHost = iota
+	inAContainer
+	ofAnotherUser
+	leftOver
+	unreachable
+)
+
+func (h *Host) rank(m *Member) int {
+	switch {
+	case m.Definition == "" && m.Connection.Endpoint == "":
+		return unreachable
+	case m.Foreign:
+		return ofAnotherUser
+	case m.InContainer:
+		return inAContainer
+	case m.Process == nil && (!m.Wanted || h.displaced(m)):
+		return leftOver
+	}
+	return ofTheHost
+}
+
+// displaced reports whether another member of the host serves clients where this one would.
+func (h *Host) displaced(m *Member) bool {
+	return slices.ContainsFunc(m.Settings.URLs("listen-client-urls"), func(u URL) bool {
+		socket, _ := u.Socket()
+		holder := h.MemberAt(socket)
+		return holder != nil && holder.Definition != ""
+	})
+}
+
+// MemberAt returns the member that listens at an address; nil if none does.
+func (h *Host) MemberAt(socket netip.AddrPort) *Member {
+	holder, held := h.Holder(socket)
+	for _, m := range h.Members {
+		if !held || m.Process == nil || m.OwnNetwork {
+			continue
+		}
+
+		claims := func(u URL) bool { its, ok := u.Socket(); return ok && Overlap(its, socket) }
+		if holder.PID == m.Process.PID || holder.PID == 0 && slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), claims) {
+			return m
+		}
+	}
+	return nil
+}
+
+// together reports whether two members are of one cluster, by what they were first started with.
+func together(a, b *Member) bool {
+	lists := func(a, b *Member) bool {
+		initial, own := a.InUse().InitialCluster(), Texts(b.InUse().URLs("initial-advertise-peer-urls"))
+		return len(initial) > 1 && len(own) > 0 && slices.Contains(initial[b.InUse().Value("name")], own[0])
+	}
+	return !a.Foreign && !b.Foreign && a.OwnNetwork == b.OwnNetwork && a.Name() != b.Name() && (lists(a, b) || lists(b, a))
+}
+
+// Running is With, without the members of that cluster that do not run.
+func (h *Host) Running(member *Member) *Host {
+	chosen := h.With(member)
+	for _, m := range slices.Clone(chosen.Members) {
+		if m.Process == nil {
+			chosen.Members, chosen.Others = slices.DeleteFunc(chosen.Members, func(other *Member) bool { return other == m }), append(chosen.Others, m)
+		}
+	}
+	return chosen
+}
+
+// Reach returns a cluster with the way to the members of each host. The first keeps its name.
+func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
+	for i, h := range hosts {
+		c := h.reach(base)
+		if unit := h.Members[0].Site.Unit; i > 0 && unit != "" && unit != "etcd" && !strings.ContainsAny(unit, `@\`) {
+			c.Name = unit
+		} else if i > 0 {
+			c.Name = "local-" + strconv.Itoa(i+1)
+		}
+		clusters = append(clusters, c)
+	}
+	return clusters
+}
+
+// reach keeps what the user has set for TLS and metrics.
+func (h *Host) reach(c config.Cluster) config.Cluster {
+	lead := h.Members[0]
+	var endpoints, metrics []string
+	for _, m := range h.Members {
+		endpoints, metrics = withNew(endpoints, m.Connection.Endpoint), withNew(metrics, m.Connection.MetricsURL)
+		if lead.Process == nil && m.Process != nil {
+			lead = m
+		}
+	}
+	if lead.Process == nil {
+		endpoints = withNew(endpoints, lead.peers()...)
+	}
+
+	if len(endpoints) > 0 {
+		c.Endpoints = endpoints
+	}
+	if len(c.MetricsURLs) == 0 {
+		c.MetricsURLs = metrics
+	}
+	if to := lead.Connection; to.CA != "" || to.Cert != "" {
+		c.TLS.Enabled, c.TLS.CAFile, c.TLS.ServerName = true, cmp.Or(c.TLS.CAFile, to.CA), cmp.Or(c.TLS.ServerName, to.ServerName)
+		c.TLS.CertFile, c.TLS.KeyFile = cmp.Or(c.TLS.CertFile, to.Cert), cmp.Or(c.TLS.KeyFile, to.Key)
+	}
+
+	given := c.Site.Name
+	c.Site, c.DiscoverMembers = lead.Site, c.DiscoverMembers && !lead.Foreign
+	c.Site.Name = cmp.Or(given, c.Site.Name)
+	return c
+}
+
+// Summary says in one line what was found, and how the cluster is reached.
+func (h *Host) Summary(c config.Cluster) string {
+	var found []string
+	for _, m := range h.Members {
+		found = append(found, m.Describe())
+	}
+
+	using := strings.Join(c.Endpoints, ",")
+	if c.TLS.CertFile != "" {
+		using += " with " + c.TLS.CertFile
+	}
+	if len(found) == 0 {
+		return "No member was found on this host; using " + using + "."
+	}
+	return "Found " + display.List(found) + " on this host; using " + using + "."
+}
+
+// Printable returns a cluster for commands that others run, which cannot open our descriptors.
+func Printable(c config.Cluster) config.Cluster {
+	for placeholder, file := range map[string]*string{"CA": &c.TLS.CAFile, "CERTIFICATE": &c.TLS.CertFile, "KEY": &c.TLS.KeyFile} {
+		if strings.HasPrefix(*file, Pinned) {
+			*file = "ITS_" + placeholder
+		}
+	}
+	return c
+}
+
+// peers returns where the other members of a stopped member serve clients. Whether they have a quorum decides
+// what is to be done. Before its first start, they are taken to use the same scheme and port.
+func (m *Member) peers() (endpoints []string) {
+	add := func(u URL) {
+		if socket, _ := u.Socket(); !u.Unix() && !socket.Addr().IsUnspecified() {
+			endpoints = withNew(endpoints, u.String())
+		}
+	}
+
+	stored, known := m.Data.Stored.Get()
+	for _, other := range stored.Members {
+		for _, text := range other.ClientURLs {
+			if u, err := ParseURL(text); err == nil && other.ID != stored.ID && other.Name != m.Settings.Value("name") {
+				add(u)
+				break
+			}
+		}
+	}
+
+	own, err := ParseURL(m.Connection.Endpoint)
+	if known && len(stored.Members) > 0 || err != nil {
+		return endpoints
+	}
+	initial := m.Settings.InitialCluster()
+	here := m.Settings.URLs("initial-advertise-peer-urls")
+	for _, name := range slices.Sorted(maps.Keys(initial)) {
+		u, err := ParseURL(initial[name][0])
+		if err == nil && len(initial) > 1 && name != m.Settings.Value("name") && !slices.Contains(here, u) {
+			add(URL{Scheme: own.Scheme, Host: u.Host, Port: own.Port})
+		}
+	}
+	return endpoints
+}
+
+func withNew(all []string, more ...string) []string {
+	for _, text := range more {
+		if text != "" && !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+	return all
+}

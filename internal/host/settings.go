@@ -1,0 +1,197 @@
+package host
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// Origin is where something is written.
+type Origin struct {
+	File string // or a process, in words
+	Line int    // 0 if it is unknown
+}
+
+func (o Origin) String() string {
+	if o.Line == 0 {
+		return o.File
+	}
+	return o.File + ":" + strconv.Itoa(o.Line)
+}
+
+// Word is an argument of a command, or a variable with its value.
+type Word struct {
+	Text   string
+	Origin Origin
+	// Unresolved says that a part of it is only known when etcd is started.
+	Unresolved bool
+}
+
+// Form is the way in which a setting is given.
+type Form int
+
+// The forms of settings.
+const (
+	Flag Form = iota
+	Variable
+	Key     // of the configuration file
+	Operand // an argument that is not a flag, which etcd rejects
+)
+
+// Setting is one thing that etcd is told.
+type Setting struct {
+	Name       string // of the flag, without dashes
+	Written    string // as in --name, ETCD_NAME or name
+	Value      string
+	Form       Form
+	Origin     Origin
+	Unresolved bool
+
+	NoValue bool  // a flag is the last argument
+	Shape   Shape // of a key
+}
+
+// String says what is set and where, without the value.
+func (s Setting) String() string { return s.Written + " (" + s.Origin.String() + ")" }
+
+// Quoted returns the value for a message, unless it may be a secret.
+func (s Setting) Quoted() string {
+	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Form == Operand {
+		return "its value"
+	}
+	return config.Quote(s.Value)
+}
+
+// Settings is everything that one start of etcd is told.
+type Settings struct {
+	All []Setting // in the order in which a later one replaces an earlier one
+	// Partial says that there may be more, so that nothing follows from what is missing.
+	Partial bool
+}
+
+// NewSettings returns the settings in the arguments and the environment of etcd. If they name a
+// configuration file, the caller adds its keys.
+//
+// It follows parse in etcd's server/etcdmain/config.go.
+func NewSettings(args, environment []Word) Settings {
+	var s Settings
+	for _, v := range environment {
+		variable, value, _ := strings.Cut(v.Text, "=")
+		if name, ok := strings.CutPrefix(variable, "ETCD_"); ok {
+			if name == strings.ToUpper(name) {
+				name = strings.ToLower(name)
+			}
+			s.All = slices.DeleteFunc(s.All, func(earlier Setting) bool { return earlier.Written == variable })
+			s.All = append(s.All, Setting{
+				Name: strings.ReplaceAll(name, "_", "-"), Written: variable, Value: value, Form: Variable, Origin: v.Origin, Unresolved: v.Unresolved,
+			})
+		}
+	}
+
+	for len(args) > 0 {
+		flag, length := flagAt(args)
+		if flag.Form == Operand && flag.Unresolved { // It may stand for any number of flags.
+			s.Partial = true
+		} else if args[0].Text != "--" {
+			s.All = append(s.All, flag)
+		}
+		args = args[length:]
+	}
+	return s
+}
+
+// flagAt returns the first flag of a command line as Go's package flag reads it, and how many arguments it takes.
+func flagAt(args []Word) (s Setting, length int) {
+	first := args[0]
+	s = Setting{Origin: first.Origin, Unresolved: first.Unresolved}
+	if len(first.Text) < 2 || first.Text[0] != '-' {
+		s.Form, s.Value = Operand, first.Text
+		return s, 1
+	}
+
+	written, value, hasValue := strings.Cut(first.Text, "=")
+	s.Written, s.Name, s.Value = written, strings.TrimPrefix(written[1:], "-"), value
+	switch kind := KindOf(s.Name); {
+	case hasValue:
+	case kind == Switch:
+		s.Value = "true"
+	case len(args) == 1 || kind == "" && strings.HasPrefix(args[1].Text, "-"):
+		s.NoValue = true
+	default:
+		s.Value, s.Unresolved = args[1].Text, args[1].Unresolved
+		return s, 2
+	}
+	return s, 1
+}
+
+// ConfigFile returns the setting that names a configuration file. With one, etcd ignores all other flags and variables.
+func (s Settings) ConfigFile() (Setting, bool) {
+	file, ok := s.last("config-file", func(given Setting) bool { return given.Form != Key && given.Value != "" })
+	return file, ok
+}
+
+// Lookup returns the setting that etcd uses.
+func (s Settings) Lookup(name string) (Setting, bool) {
+	if _, fromFile := s.ConfigFile(); fromFile {
+		return s.last(name, func(given Setting) bool { return given.Form == Key && given.Shape != Misplaced && given.Shape != Null })
+	}
+	return s.last(name, func(given Setting) bool { return given.Form == Flag || given.Form == Variable && given.Value != "" })
+}
+
+func (s Settings) last(name string, counts func(Setting) bool) (Setting, bool) {
+	for _, given := range slices.Backward(s.All) {
+		if given.Name == name && counts(given) {
+			return given, true
+		}
+	}
+	return Setting{}, false
+}
+
+// Used returns the settings that etcd uses, one for each name.
+func (s Settings) Used() (used []Setting) {
+	for _, given := range s.All {
+		if last, ok := s.Lookup(given.Name); ok && last == given {
+			used = append(used, given)
+		}
+	}
+	return used
+}
+
+// defaults are those of NewConfig in etcd's server/embed/config.go that we need.
+var defaults = map[string]string{
+	"name": "default", "heartbeat-interval": "100", "election-timeout": "1000",
+	"listen-client-urls": "http://localhost:2379", "advertise-client-urls": "http://localhost:2379",
+	"listen-peer-urls": "http://localhost:2380", "initial-advertise-peer-urls": "http://localhost:2380",
+}
+
+// Default is the origin of a setting that is not given.
+const Default = "etcd's default"
+
+// Get is Lookup with etcd's default. That is unresolved if the settings are partial.
+func (s Settings) Get(name string) Setting {
+	if given, ok := s.Lookup(name); ok && (given.Value != "" || given.Form == Flag && name != "data-dir") {
+		return given
+	}
+
+	fallback := Setting{Name: name, Written: "--" + name, Value: defaults[name], Origin: Origin{File: Default}, Unresolved: s.Partial}
+	if name == "data-dir" {
+		fallback.Value = s.Value("name") + ".etcd"
+	}
+	return fallback
+}
+
+// Value returns the value that etcd uses; "" if that is not known.
+func (s Settings) Value(name string) string {
+	if given := s.Get(name); !given.Unresolved {
+		return given.Value
+	}
+	return ""
+}
+
+// On reports whether a switch is on.
+func (s Settings) On(name string) bool {
+	on, _ := strconv.ParseBool(s.Value(name)) // What cannot be parsed is reported on its own.
+	return on
+}

@@ -1,0 +1,100 @@
+package host
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ListenFlags name the addresses at which etcd listens, in the order in which it opens them.
+var ListenFlags = []string{"listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"}
+
+// URL is an address in the settings of etcd.
+type URL struct {
+	Scheme, Host, Port string // Host is a path for a Unix socket
+}
+
+// ParseURL follows NewURLs in etcd's client/pkg/types/urls.go. Its error is a clause.
+func ParseURL(text string) (URL, error) {
+	u, err := url.Parse(strings.TrimSpace(text))
+	switch {
+	case err != nil:
+		return URL{}, errors.New("is not a URL of the form https://HOST:PORT")
+	case u.Scheme == "unix", u.Scheme == "unixs":
+		return URL{Scheme: u.Scheme, Host: u.Host + u.Path}, nil
+	case u.Scheme != "http" && u.Scheme != "https":
+		return URL{}, errors.New("does not begin with http:// or https://")
+	case u.Path != "":
+		return URL{}, errors.New("has a path, or a slash at its end")
+	}
+
+	name, port, err := net.SplitHostPort(u.Host)
+	if err != nil {
+		return URL{}, errors.New("lacks its port, or the brackets around an IPv6 address")
+	}
+	return URL{Scheme: u.Scheme, Host: name, Port: port}, nil
+}
+
+func (u URL) String() string {
+	if u.Unix() {
+		return u.Scheme + "://" + u.Host
+	}
+	return u.Scheme + "://" + net.JoinHostPort(u.Host, u.Port)
+}
+
+// Unix reports whether the URL names a Unix socket.
+func (u URL) Unix() bool { return strings.HasPrefix(u.Scheme, "unix") }
+
+// TLS reports whether connections are encrypted.
+func (u URL) TLS() bool { return strings.HasSuffix(u.Scheme, "s") }
+
+// Socket returns the address at which etcd listens for the URL; ok is false for a host name or a Unix socket.
+func (u URL) Socket() (_ netip.AddrPort, ok bool) {
+	name := u.Host
+	if name == "localhost" {
+		name = "127.0.0.1"
+	}
+
+	address, err := netip.ParseAddr(name)
+	port, portErr := strconv.ParseUint(u.Port, 10, 16)
+	return netip.AddrPortFrom(address.Unmap(), uint16(port)), err == nil && portErr == nil
+}
+
+// URLs returns the valid URLs of a setting.
+func (s Settings) URLs(name string) (all []URL) {
+	for text := range strings.SplitSeq(s.Value(name), ",") {
+		if u, err := ParseURL(text); err == nil && !slices.Contains(all, u) {
+			all = append(all, u)
+		}
+	}
+	return all
+}
+
+// ServesTLS reports whether one of the URLs of these settings is encrypted.
+func (s Settings) ServesTLS(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return slices.ContainsFunc(s.URLs(name), URL.TLS) })
+}
+
+// InitialCluster returns the peer URLs in --initial-cluster by the names of their members, as they are written.
+func (s Settings) InitialCluster() map[string][]string {
+	members := map[string][]string{}
+	for entry := range strings.SplitSeq(s.Value("initial-cluster"), ",") {
+		if name, address, _ := strings.Cut(entry, "="); entry != "" {
+			members[name] = append(members[name], address)
+		}
+	}
+	return members
+}
+
+// Texts returns URLs as they are written, sorted.
+func Texts(urls []URL) (texts []string) {
+	for _, u := range urls {
+		texts = append(texts, u.String())
+	}
+	slices.Sort(texts)
+	return texts
+}

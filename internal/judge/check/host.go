@@ -1,0 +1,392 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// ThisHost is about what only the machine of a member shows. The detectors in the files host_*.go also find
+// most entries on settings, starts and data, without a log.
+const ThisHost Subject = "The host of a member"
+
+// The entries on the host.
+const (
+	MemberStopped         ID = "member_stopped"
+	NoEtcdHere            ID = "no_etcd_here"
+	HostDenied            ID = "host_denied"
+	NoAcceptedCertificate ID = "no_accepted_certificate"
+	OtherMemberHere       ID = "other_member_here"
+
+	DefinitionInvalid   ID = "definition_invalid"
+	SecondManifest      ID = "second_manifest"
+	PathNotMounted      ID = "path_not_mounted"
+	DataDiskMissing     ID = "data_disk_missing"
+	CertificateUnusable ID = "certificate_unusable"
+
+	AdvertisedNotServed ID = "advertised_not_served"
+	SettingIgnored      ID = "setting_ignored"
+	SettingsChanged     ID = "settings_changed"
+	PeerURLChanged      ID = "peer_url_changed"
+	DataOnWrongDisk     ID = "data_on_wrong_disk"
+)
+
+var onHostOnly = []Source{Host}
+
+var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
+	{
+		ID: MemberStopped, Meaning: "A member of this host does not run.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
+		Runbook: "EtcdMemberDown", Explains: whenNotRunning, Steps: startAgain,
+	},
+	{
+		ID: NoEtcdHere, Meaning: "The distribution of Kubernetes on this host keeps its data elsewhere than in etcd.", Needs: onHostOnly,
+		Traits: DecidesHealth, Runbook: "platforms", Steps: fixed("If you mean an etcd on another host, name it with --endpoints."),
+	},
+	{
+		ID: HostDenied, Meaning: "The files of a member can only be read by root.", Needs: onHostOnly, Traits: DecidesHealth,
+		Steps: fixed("Run this command as root:", "sudo etcd-monitor diagnose"),
+	},
+	{
+		ID: NoAcceptedCertificate, Meaning: "A member asks for a client certificate, and none on its host is accepted.", Needs: onHostOnly,
+		Traits: DecidesHealth, Runbook: "etcd-permissions#a-certificate-instead-of-a-password",
+		Steps: fixed("If that file is not the authority of its clients, put the right one back, and restart the member. "+
+			"Otherwise, name the certificate of a client:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
+	},
+	{
+		ID: OtherMemberHere, Meaning: "This host has a member that is not of the cluster in the report.", Needs: onHostOnly,
+		Steps: fixed("To look at its cluster, name it with --endpoints."),
+	},
+	{
+		ID: CertificateUnusable, Meaning: "A certificate of a member is out of date, lacks its address, or is not for its purpose.", Needs: onHostOnly,
+		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new one. etcd reads it again for each connection."),
+		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
+	},
+	{
+		ID: AdvertisedNotServed, Meaning: "A member tells others an address of its host at which it does not listen.", Needs: onHostOnly,
+		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixed("Let it listen there, or advertise where it listens."),
+	},
+	{
+		ID: SettingIgnored, Meaning: "etcd, or what starts it, passes over a setting.", Needs: onHostOnly,
+		Steps: fixed("Write it where etcd reads it, or remove it."),
+	},
+	{
+		ID: SettingsChanged, Meaning: "The settings in the files of a member are not those with which it runs.", Needs: onHostOnly,
+		Steps: fixed("If the change is meant, restart the member while the others are healthy."),
+	},
+	{
+		ID: PeerURLChanged, Meaning: "The peer URL in the settings of a member is not the one in the member list.", Needs: onHostOnly,
+		Runbook: newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
+	},
+	{
+		ID: DataOnWrongDisk, Meaning: "The data of a member is in memory, or on a network file system.", Needs: onHostOnly,
+		Runbook: "platforms#where-the-data-is", Steps: fixed("Move the data directory to a local disk, while the member is stopped."),
+	},
+}, stopping(0, "EtcdMemberDown", []Check{
+	{
+		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member as its unit or manifest says.", Needs: onHostOnly,
+		Steps: fixed("Correct that line."),
+	},
+	{
+		ID: SecondManifest, Meaning: "Two files in the kubelet's directory describe the pod of a member.", Needs: onHostOnly,
+		Steps: fixed("Move the copy out of that directory."),
+	},
+	{
+		ID: PathNotMounted, Meaning: "A path in the settings of a static pod is in none of its volumes.", Needs: onHostOnly,
+		Steps: fixed("Use a path in one of its volumes, or mount that directory of the host."),
+	},
+	{
+		ID: DataDiskMissing, Meaning: "The disk that /etc/fstab has for the data of a member is not mounted.", Needs: onHostOnly,
+		Steps: fixed("Mount it while the member is stopped."),
+	},
+}))}
+
+// seenOnHost are the entries of other subjects that the host shows without a log.
+var seenOnHost = []ID{
+	FlagUnknown, SettingInvalid, SettingsConflict, VariableConflicts, ConfigFileUnreadable, InitialClusterWrong, URLInvalid, AddressNotOfHost,
+	TokenSettingsInvalid, TimingInvalid, LoggingInvalid, TLSSettingsInvalid, CertificateFiles, DiskFull, DiskError, FileAccessDenied, DataDirLocked, DataDirUnusable,
+	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved,
+}
+
+// effect says what a flaw does to its member.
+type effect int
+
+const (
+	stopsStart  effect = iota // for certain
+	mayStop                   // so it is a cause only after those that are certain, and those in the log
+	stopsClient               // at once, because etcd reads certificates for each connection
+	stopsPeers                // likewise
+	stopsNothing
+)
+
+// inspection collects the flaws of one member.
+type inspection struct {
+	*host.Member
+
+	here  *host.Host
+	now   time.Time
+	live  *cluster.Member // nil if it is not in the member list
+	list  []cluster.ListedMember
+	flaws []flaw
+}
+
+type flaw struct {
+	id     ID
+	effect effect
+	clause string
+	mend   []display.Step // nil for the steps of the entry
+}
+
+func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
+	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), mend: mend})
+}
+
+// inspect runs the detectors in the order in which etcd would meet the flaws.
+func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
+	in := &inspection{Member: m, here: here, now: e.Now, list: e.Verdict.List}
+	for _, listed := range e.Verdict.List {
+		if listed.Name == m.InUse().Value("name") && listed.Name != "" || listed.ID == m.Data.Stored.V.ID {
+			in.live = e.Verdict.Member(listed.ID)
+		}
+	}
+
+	in.checkDefinition()
+	if in.checkSettings() {
+		in.checkFiles()
+		in.checkWALDir()
+		in.checkAddresses()
+		in.checkData(e.Verdict.ClusterIDs)
+		in.checkChanges()
+	}
+	return in
+}
+
+// runs also takes an answer as proof, because a process can be hidden from us.
+func (in *inspection) runs() bool {
+	socket, _ := in.endpoint().Socket()
+	return in.Process != nil || runs(in.live) && in.here.MemberAt(socket) == nil
+}
+
+func (in *inspection) endpoint() host.URL {
+	u, _ := host.ParseURL(in.Connection.Endpoint) // The empty one leads nowhere.
+	return u
+}
+
+// StopsOnHost reports whether the host leaves no doubt why a member does not run.
+func StopsOnHost(here *host.Host, m *host.Member, now time.Time) bool {
+	return m.Process == nil && slices.ContainsFunc(inspect(here, m, &Evidence{Now: now}).flaws, func(f flaw) bool { return f.effect == stopsStart })
+}
+
+// OnHost returns the verdict with what this host shows, and with the findings of logs.
+func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding) Health {
+	var first, last []Finding
+	var blind *Finding
+	for _, m := range here.Members {
+		in := inspect(here, m, e)
+		certain, rest := in.findings(e)
+		certain, logged = withoutRepeats(certain, logged)
+		for i, f := range logged {
+			if f.Member == in.label() && f.ID.Has(LosesData) && m.Data.OnHost != "" {
+				logged[i].Figures = append(slices.Clip(f.Figures), "Its data is in "+m.Data.OnHost+".")
+			}
+		}
+
+		first, last = append(first, certain...), append(last, rest...)
+		if len(certain) == 0 {
+			blind = cmp.Or(blind, in.whyNotAsked(e))
+		}
+	}
+	for _, m := range here.Others {
+		last = append(last, otherMember(here, m, e.Now))
+	}
+
+	switch {
+	case len(here.Members) > 0:
+	case len(here.Denied) > 0:
+		blind = denied(here.Denied[0])
+	case here.NoEtcd != "":
+		blind = &Finding{ID: NoEtcdHere, Severity: cluster.SeverityUnknown, Source: Host, Text: here.NoEtcd}
+	}
+
+	// That no endpoint answers then says nothing about a cluster.
+	if blind != nil && e.unheard() {
+		h.Findings = []Finding{*blind}
+	}
+	h.Findings = slices.Concat(first, logged, last, h.Findings)
+	return h.With()
+}
+
+// unheard reports whether no member has answered, be it only because it rejects our certificate.
+func (e *Evidence) unheard() bool {
+	return !e.Verdict.Up || e.Verdict.QuorumUnknown == cluster.UnknownTLS
+}
+
+func denied(path string) *Finding {
+	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user may not read " + path + ": use sudo."}
+}
+
+// whyNotAsked returns what keeps us from asking a member that may work; nil if nothing does.
+func (in *inspection) whyNotAsked(e *Evidence) *Finding {
+	denials := slices.DeleteFunc([]string{in.Connection.Denied}, func(path string) bool { return path == "" })
+	if file := in.Files["config-file"]; file.Denied {
+		denials = append(denials, file.OnHost)
+	}
+	denials = append(denials, in.here.Denied...)
+
+	rejected := slices.ContainsFunc(e.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason != cluster.ReasonTimeout })
+	switch {
+	case in.Process == nil:
+	case len(denials) > 0:
+		return denied(denials[0])
+	case in.Connection.NoCertificate && rejected:
+		return &Finding{
+			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
+			Text: fmt.Sprintf("Member %s runs, but no certificate on this host is valid for a client and signed by %s, its %v.",
+				in.label(), in.InUse().Value("trusted-ca-file"), in.InUse().Get("trusted-ca-file")),
+		}
+	}
+	return nil
+}
+
+func (in *inspection) label() string {
+	if in.live != nil {
+		return in.live.Label
+	}
+	return in.Name()
+}
+
+// findings returns the flaws that certainly keep the member from working now, and all else.
+func (in *inspection) findings(e *Evidence) (certain, rest []Finding) {
+	stopped, answers := !in.runs(), runs(in.live)
+	alone := len(in.list) == 1 || answers && (in.live.Learner || cluster.IsTrue(in.live.Confirmed))
+	for _, flaw := range in.flaws {
+		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
+		if !in.Foreign {
+			f.mend = flaw.mend
+		}
+
+		verb := ":"
+		switch does := flaw.effect; {
+		case flaw.id == DataOnWrongDisk: // It is often meant, for tests.
+			f.Severity = cluster.Info
+		case stopped && does == stopsNothing, does == mayStop && !stopped:
+		case stopped && does == mayStop:
+			f.Severity = cluster.Critical
+		case stopped:
+			if does == stopsStart || flaw.id.Has(Stops) {
+				f.Severity, verb = cluster.Critical, " cannot start:"
+			}
+		case does == stopsClient && !answers && e.unheard():
+			f.Severity, verb = cluster.Critical, " cannot serve its clients:"
+		case does == stopsPeers && answers && !alone:
+			f.Severity, verb = cluster.Critical, " cannot talk to its peers:"
+		case does == stopsStart, flaw.id.Has(Stops):
+			verb = " will not start the next time:"
+		}
+
+		f.Text += verb + " " + flaw.clause + "."
+		if f.Severity == cluster.Critical && flaw.effect != mayStop {
+			certain = append(certain, f)
+		} else {
+			rest = append(rest, f)
+		}
+	}
+
+	if stopped {
+		rest = append(rest, in.stopped(e))
+	}
+	return certain, rest
+}
+
+// stopped leaves the cluster degraded if the others go on without the member, as its being down does.
+func (in *inspection) stopped(e *Evidence) Finding {
+	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
+	f.Text = "Member " + in.label() + " does not run."
+	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
+		f.Severity = cluster.Warning
+	}
+	if in.State != "" {
+		f.Figures = []string{in.State}
+	}
+	return f
+}
+
+// withoutRepeats keeps the host's words for what a log shows, too, because they have the file and the line. What
+// etcd has really stopped at comes first. Its other last words are results of these flaws, or older.
+func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
+	for _, l := range logged {
+		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {
+			rest = append(rest, l)
+			continue
+		}
+
+		if i := slices.IndexFunc(certain, func(f Finding) bool { return f.ID == l.ID }); i >= 0 {
+			same := certain[i]
+			same.Figures = slices.Concat(same.Figures, l.Figures[:min(len(l.Figures), 1)])
+			certain = slices.Insert(slices.Delete(certain, i, i+1), 0, same)
+		} else if !slices.ContainsFunc(certain, func(f Finding) bool { return f.ID.Has(Stops) }) {
+			rest = append(rest, l)
+		}
+	}
+	return certain, rest
+}
+
+func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
+	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has the member " + m.Describe()}
+	switch {
+	case m.Process != nil && m.Connection.Endpoint != "":
+		f.Text += ", at " + m.Connection.Endpoint + "."
+		return f
+	case m.Process != nil:
+		f.Text += "."
+		return f
+	}
+
+	everybody := *here
+	everybody.Members = slices.Concat(here.Members, here.Others)
+	f.Text += ", which does not run."
+	for _, flaw := range inspect(&everybody, m, &Evidence{Now: now}).flaws {
+		if flaw.effect == stopsStart && m.Wanted {
+			f.Severity, f.Text, f.mend = cluster.Warning, strings.TrimSuffix(f.Text, ".")+": "+flaw.clause+".", flaw.mend
+			break
+		}
+	}
+	return f
+}
+
+// startAgain comes after the steps of the causes, because it belongs to their symptom.
+func startAgain(s *Situation, f Finding) []display.Step {
+	site := cmp.Or(f.site, s.where())
+	removed := slices.ContainsFunc(s.findings, func(cause Finding) bool {
+		return cause.ID == MemberRemoved && cause.Member == f.Member && !cause.over()
+	})
+	switch {
+	case s.hasLostData(f.Member), removed:
+		return nil // Their steps end with a start.
+	case f.ExplainedBy != "":
+		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
+	}
+
+	return []display.Step{site.Do("Nothing on this host shows why. Unless it was stopped on purpose, start it, and run this command again:",
+		func(site platform.Site) []string { return slices.Concat(site.Resume(), site.Status()) })}
+}
+
+// onThisHost returns the only member of this host with that label; nil if there is none.
+func (s *Situation) onThisHost(label string) *host.Member {
+	if s.Host == nil {
+		return nil
+	}
+
+	for _, m := range s.Host.Members {
+		if m.Name() == label && !m.Foreign {
+			return m
+		}
+	}
+	return nil
+}

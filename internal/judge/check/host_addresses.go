@@ -1,0 +1,179 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+func (in *inspection) checkAddresses() {
+	if !in.OwnNetwork {
+		in.checkSockets()
+		in.checkAdvertised()
+	}
+
+	if in.Data.HasLog {
+		in.checkStoredPeerURLs()
+	} else if in.Process == nil && in.Data.Unchecked == "" {
+		in.checkInitialCluster()
+	}
+}
+
+func (in *inspection) checkSockets() {
+	type opened struct {
+		socket netip.AddrPort
+		by     host.Setting
+	}
+	var earlier []opened
+	var missing []string
+	var absent netip.Addr
+
+	for _, flag := range host.ListenFlags {
+		setting := in.Settings.Get(flag)
+		for _, u := range in.Settings.URLs(flag) {
+			socket, ok := u.Socket()
+			if !ok || setting.Unresolved {
+				continue
+			}
+
+			// etcd serves http and https for clients on one socket if both name it alike.
+			twice := slices.IndexFunc(earlier, func(o opened) bool {
+				return host.Overlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
+			})
+			switch holder, held := in.here.Holder(socket); {
+			case len(in.here.Addresses) > 0 && !in.here.AnyAddress && !in.here.Has(socket.Addr()):
+				if absent = cmp.Or(absent, socket.Addr()); absent == socket.Addr() {
+					missing = append(missing, setting.String())
+				}
+			case twice >= 0 && !in.Settings.On("socket-reuse-port") && in.Process == nil:
+				in.add(AddressInUse, stopsStart, in.edit(setting, "Give each its own port, and do not list an address beside 0.0.0.0,"),
+					"%s of %v overlaps %s of %v", socket, setting, earlier[twice].socket, earlier[twice].by)
+			case held && !in.runs() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
+				in.portIsHeld(setting, socket, holder)
+			}
+			earlier = append(earlier, opened{socket, setting})
+		}
+	}
+
+	if len(missing) > 0 {
+		in.add(AddressNotOfHost, stopsStart, nil, "this host does not have the address %s of %s; it has %s",
+			absent, display.List(missing), in.addressesLike(absent))
+	}
+}
+
+// checkAdvertised leaves out addresses of other hosts, and ports that a proxy holds, which may lead here.
+func (in *inspection) checkAdvertised() {
+	for _, s := range sides {
+		advertised, listen := in.Settings.Get(s.advertised), in.Settings.Get(s.listen[0])
+		if advertised.Origin.File == host.Default || advertised.Unresolved || listen.Unresolved {
+			continue
+		}
+
+		for _, u := range in.Settings.URLs(s.advertised) {
+			socket, ok := u.Socket()
+			serves := func(l host.URL) bool { its, _ := l.Socket(); return l.Scheme == u.Scheme && host.Overlap(its, socket) }
+			_, held := in.here.Holder(socket)
+			if ok && in.here.Has(socket.Addr()) && (!held || in.Wants(socket)) && !slices.ContainsFunc(in.Settings.URLs(listen.Name), serves) {
+				does := map[effect]effect{stopsPeers: stopsPeers, stopsClient: stopsNothing}[s.effect]
+				in.add(AdvertisedNotServed, does, in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+","),
+					"%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
+				break
+			}
+		}
+	}
+}
+
+func (in *inspection) addressesLike(absent netip.Addr) string {
+	var like []string
+	for _, a := range in.here.Addresses {
+		if a.Is4() == absent.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
+			like = append(like, a.String())
+		}
+	}
+	return cmp.Or(display.List(like), "none of that family")
+}
+
+func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, holder host.Listener) {
+	if slices.ContainsFunc(in.flaws, func(f flaw) bool { return f.id == AddressInUse }) {
+		return
+	}
+
+	who, look := "another program, which root could name,", fmt.Sprintf("sudo ss -ltnp sport = :%d", socket.Port())
+	if holder.PID != 0 {
+		who, look = fmt.Sprintf("%s (process %d)", holder.Program, holder.PID), fmt.Sprintf("ps -o pid,user,unit,args -p %d", holder.PID)
+	}
+	in.add(AddressInUse, stopsStart, do("Stop that program and keep it from starting again, or give one of the two another port. This shows what it is:", look),
+		"%s listens at %s, which it needs for %v", who, holder.Address, setting)
+}
+
+// checkInitialCluster follows VerifyBootstrap in etcd's server/config/config.go, which only a member without data passes through.
+func (in *inspection) checkInitialCluster() {
+	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
+	if list.Value == "" || list.Unresolved || name.Unresolved || own.Unresolved {
+		return
+	}
+	wrong := func(format string, args ...any) {
+		in.add(InitialClusterWrong, stopsStart, in.edit(list, "Give this member exactly its name and its peer URLs"), format, args...)
+	}
+
+	var all, its []host.URL
+	initial := in.Settings.InitialCluster()
+	for _, member := range slices.Sorted(maps.Keys(initial)) {
+		for _, text := range initial[member] {
+			u, err := host.ParseURL(text)
+			switch {
+			case err != nil:
+				wrong("the URL of %s in %v %v", config.Quote(member), list, err)
+				return
+			case slices.Contains(all, u):
+				wrong("%v has %s twice", list, u)
+				return
+			case member == name.Value:
+				its = append(its, u)
+			}
+			all = append(all, u)
+		}
+	}
+
+	// etcd resolves names before it compares, which we do not.
+	advertised := in.Settings.URLs(own.Name)
+	named := slices.ContainsFunc(slices.Concat(its, advertised), func(u host.URL) bool { _, ok := u.Socket(); return !ok || u.Host == "localhost" })
+	ports := func(urls []host.URL) (all []string) {
+		for _, u := range urls {
+			all = append(all, u.Scheme+u.Port)
+		}
+		return slices.Sorted(slices.Values(all))
+	}
+	switch {
+	case len(its) == 0:
+		wrong("%v is %s, which is not in %v", name, name.Quoted(), list)
+	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.Texts(its), host.Texts(advertised)):
+		wrong("%v has %s for it, but %v is %s", list, strings.Join(host.Texts(its), ","), own, own.Quoted())
+	}
+}
+
+// checkStoredPeerURLs compares with the member list, or with the copy of it in the data of a member that does not run.
+func (in *inspection) checkStoredPeerURLs() {
+	own, set := in.Settings.Lookup("initial-advertise-peer-urls")
+	listed := cluster.Listed(in.Data.Stored.V.Members, in.Data.Stored.V.ID)
+	if in.live != nil {
+		listed = cluster.Listed(in.list, in.live.ID)
+	}
+
+	advertised := host.Texts(in.Settings.URLs(own.Name))
+	if !set || own.Unresolved || len(listed.PeerURLs) == 0 || slices.Equal(slices.Sorted(slices.Values(listed.PeerURLs)), advertised) {
+		return
+	}
+	in.add(PeerURLChanged, stopsNothing,
+		do("etcd reads that flag only at its first start. If the member has moved, update the list while the cluster has a quorum:",
+			"etcd-monitor ctl --local member update "+listed.ID.String()+" --peer-urls="+display.ShellQuote(strings.Join(advertised, ","))),
+		"%v is %s, but the member list has %s", own, own.Quoted(), cluster.SafeEndpoint(strings.Join(listed.PeerURLs, ",")))
+}

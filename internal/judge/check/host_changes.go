@@ -1,0 +1,48 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// checkChanges compares the next start with the process. What platforms work out at each start is left out.
+func (in *inspection) checkChanges() {
+	if in.Process == nil || in.Process.Settings.Partial || in.Settings.Partial {
+		return
+	}
+	restart := []display.Step{in.Site.Do("If the change is meant, restart the member while the others are healthy:",
+		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })}
+	if in.Definition == "" {
+		restart = nil
+	}
+
+	var changes []string
+	for _, next := range in.Settings.Used() {
+		if now := in.Process.Settings.Get(next.Name); in.knows(next.Name) && !next.Unresolved && now.Value != next.Value {
+			changes = append(changes, next.String()+" is "+next.Quoted()+", but it runs "+runningWith(now))
+		}
+	}
+	for _, now := range in.Process.Settings.Used() {
+		if _, stays := in.Settings.Lookup(now.Name); !stays && in.knows(now.Name) {
+			changes = append(changes, "it runs with "+now.Written+", which "+in.Definition+" no longer has")
+		}
+	}
+	if file, _ := in.Process.Settings.ConfigFile(); in.Process.FileChanged {
+		changes = append(changes, file.Value+" has changed since it started")
+	}
+
+	if len(changes) > 0 {
+		in.add(SettingsChanged, stopsNothing, restart, "%s", strings.Join(changes, "; "))
+	}
+}
+
+func runningWith(s host.Setting) string {
+	if s.Value == "" {
+		return "without it"
+	}
+	return "with " + strings.Replace(s.Quoted(), "its value", "another value", 1)
+}

@@ -1,0 +1,129 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+const (
+	// walSegment is what etcd allocates for each file of its log (SegmentSizeBytes in server/storage/wal).
+	walSegment = 64_000_000
+	// noRoom is too little for the first writes of a start.
+	noRoom = 256 << 10
+)
+
+func (in *inspection) checkData(liveClusters []cluster.ID) {
+	d, setting := &in.Data, in.Settings.Get("data-dir")
+	dir := display.ShellQuote(d.OnHost)
+	unlessPrepared := stopsStart
+	if in.Prepared {
+		unlessPrepared = mayStop
+	}
+
+	if d.NotMounted != "" {
+		in.add(DataDiskMissing, unlessPrepared, do("While the member is stopped, mount it:", "mount "+display.ShellQuote(d.NotMounted)),
+			"/etc/fstab has a disk for %s, which is not mounted, so %s is not the data that it had", d.NotMounted, d.OnHost)
+	}
+
+	switch {
+	case d.Name == "", d.OnHost == "" && d.Unchecked != "":
+		return
+	case d.OnHost == "":
+		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod, so each container begins without data", d.Name, setting)
+	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
+		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Name the directory that has member/"), "%s, its %v, is not a directory", d.OnHost, setting)
+	case d.ReadOnly:
+		in.add(DataDirUnusable, stopsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
+	case d.ReadOnlyDisk:
+		in.add(DiskError, stopsStart, do("See why the kernel has made it so. If the disk is sound, make it writable:",
+			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(d.Disk.V.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, d.Disk.V.MountPoint)
+	case d.Refused != nil && d.Refused.Above && !d.Missing:
+		in.add(FileAccessDenied, unlessPrepared, in.grant(d.Path, ""), "it may not reach %s, its %v: %s", d.OnHost, setting, in.refused(d.Refused))
+	case d.Refused != nil && d.Missing:
+		create := "install -d -m 700 -o " + display.ShellQuote(in.User.V.Name) + " " + dir
+		in.add(FileAccessDenied, unlessPrepared, do("If the member has had data, correct the path or mount its disk. Otherwise, create the directory:", create),
+			"%s, its %v, is missing, and it may not create that: %s", d.OnHost, setting, in.refused(d.Refused))
+	case d.Refused != nil:
+		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, in.refused(d.Refused))
+	case d.LockedBy != 0 && !in.runs():
+		in.add(DataDirLocked, stopsStart, do("Stop that process. This shows what it is:", "ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy)),
+			"process %d has locked the database in %s", d.LockedBy, d.OnHost)
+	}
+
+	in.checkDisk()
+	if stored, known := d.Stored.Get(); known && !in.runs() {
+		in.checkStored(stored, liveClusters)
+	}
+}
+
+// grantData touches only what is etcd's, because a mistyped path may name any directory.
+func (in *inspection) grantData(setting host.Setting) []display.Step {
+	d := &in.Data
+	if !d.HasMember && !d.Empty {
+		return in.edit(setting, "That directory has other files, and none of etcd. Name the right one")
+	}
+
+	owner, dir := display.ShellQuote(in.User.V.Name)+":"+strconv.Itoa(in.User.V.Group), display.ShellQuote(d.OnHost)
+	commands := []string{"chown " + owner + " " + dir, "chmod u+rwx " + dir}
+	if d.HasMember {
+		below := display.ShellQuote(d.OnHost + "/member")
+		if d.HasLog && !strings.HasPrefix(d.WALDir, d.OnHost+"/member/") {
+			below += " " + display.ShellQuote(d.WALDir)
+		}
+		commands = append(commands, "chown -R -H "+owner+" "+below, "chmod -R u+rwX "+below)
+	}
+	return do("Give the data to the user of etcd. After a restore or a start as root, it has the wrong owner:", commands...)
+}
+
+func (in *inspection) checkDisk() {
+	disk, known := in.Data.Disk.Get()
+	if !known {
+		return
+	}
+
+	dir := in.Data.OnHost
+	free := do("Free space there, without deleting anything in member/wal or member/snap:",
+		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
+	switch left := display.Bytes(float64(disk.Free)); {
+	case disk.NoInodes:
+		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, has no inodes left", disk.MountPoint, dir)
+	case disk.Free < noRoom, disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
+		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, is full: %s are left", disk.MountPoint, dir, left)
+	case disk.Free < walSegment:
+		in.add(DiskFull, mayStop, free, "%s, the disk of %s, has %s left, and the next file of its log takes 64 MB", disk.MountPoint, dir, left)
+	}
+
+	switch disk.Type {
+	case "tmpfs", "ramfs":
+		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is in memory (%s on %s), so a reboot loses its data", dir, disk.Type, disk.MountPoint)
+	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
+		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is on a network file system (%s on %s), for which each write waits", dir, disk.Type, disk.MountPoint)
+	}
+}
+
+func (in *inspection) checkStored(stored host.Stored, liveClusters []cluster.ID) {
+	dir := in.Data.OnHost
+	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
+	data, knownData := cluster.ParseRelease(stored.Version)
+	dropped := len(in.list) > 0 && stored.ID != 0 && slices.Contains(liveClusters, stored.ClusterID) && cluster.Listed(in.list, stored.ID).PeerURLs == nil
+
+	switch {
+	case stored.Removed, dropped:
+		in.add(MemberRemoved, stopsStart, nil, "the data in %s is that of the member %v, which was removed from the cluster", dir, stored.ID)
+	case stored.DatabaseDamage != "":
+		in.add(CorruptDatabase, stopsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
+	case stored.LogDamage != "":
+		in.add(CorruptWAL, stopsStart, nil, "in %s, %s", dir, stored.LogDamage)
+	case knownBinary && knownData && binary.Compare(data.Minor()) < 0:
+		in.add(EtcdOlderThanData, stopsStart, nil, "%s has data of a cluster of version %d.%d, but %s starts etcd %s",
+			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
+	case stored.Gap != "":
+		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)
+	}
+}

@@ -1,0 +1,195 @@
+package check
+
+import (
+	"crypto/x509"
+	"fmt"
+	"io/fs"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// side is one of the two sets of certificates that a member has.
+type side struct {
+	prefix     string   // of its flags
+	listen     []string // the flags of the URLs that use it
+	advertised string
+	effect     effect
+}
+
+var sides = []side{
+	{prefix: "peer-", listen: host.ListenFlags[:1], advertised: "initial-advertise-peer-urls", effect: stopsPeers},
+	{prefix: "", listen: host.ListenFlags[1:], advertised: "advertise-client-urls", effect: stopsClient},
+}
+
+func (in *inspection) checkFiles() {
+	for _, s := range sides {
+		// etcd loads the files for peers in any case, because it also connects with them.
+		encrypted := in.Settings.ServesTLS(s.listen...)
+		if encrypted && !in.checkTLSFlags(s) || !encrypted && s.prefix == "" {
+			continue
+		}
+
+		whole := true
+		for _, name := range []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "trusted-ca-file"} {
+			whole = in.checkTLSFile(s, name) && whole
+		}
+		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
+		if encrypted && in.Settings.On(asks.Name) && authority.Value == "" && !authority.Unresolved && !in.Settings.On(s.prefix+"auto-tls") {
+			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" beside it"),
+				"it has %v but no %s, so it accepts only certificates of public authorities", asks, authority.Name)
+		}
+		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && encrypted && len(chain) > 0 {
+			in.checkCertificate(s, chain)
+		}
+	}
+
+	log, setting := in.Files["log-outputs"], in.Settings.Get("log-outputs")
+	switch {
+	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
+		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", log.Name, setting)
+	case log.NoDirectory && !in.Prepared && !in.Settings.On("enable-log-rotation"):
+		in.add(LoggingInvalid, stopsStart, do("Create that directory, for the user of etcd."), "the directory of %s, its %v, is missing", log.Name, setting)
+	case log.Refused != nil && !in.Prepared:
+		in.add(FileAccessDenied, stopsStart, in.grant(log.Path, "rwX"), "it may not write %s, its %v: %s", log.Name, setting, in.refused(log.Refused))
+	}
+}
+
+// checkWALDir is for a log on a disk of its own. etcd creates it beside that path, and then renames it.
+func (in *inspection) checkWALDir() {
+	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
+	case dir.Name == "", dir.Unchecked != "":
+	case dir.OnHost == "":
+		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", dir.Name, setting)
+	case dir.Missing && dir.Refused != nil && !in.Prepared:
+		in.add(FileAccessDenied, stopsStart, in.edit(setting, "Mount its disk, or name a directory within one that belongs to the user of etcd,"),
+			"%s, its %v, is missing, and it may not create that: %s", dir.OnHost, setting, in.refused(dir.Refused))
+	case !in.Data.HasLog && in.Data.HasMember:
+		in.add(DataDirUnusable, mayStop, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
+			"%s, its %v, has no log, although %s has data", dir.OnHost, setting, in.Data.OnHost)
+	}
+}
+
+// checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
+func (in *inspection) checkTLSFlags(s side) bool {
+	if in.Settings.On(s.prefix+"auto-tls") || in.Settings.Partial {
+		return true
+	}
+
+	for _, name := range []string{s.prefix + "cert-file", s.prefix + "key-file"} {
+		if missing := in.Settings.Get(name); missing.Value == "" && !missing.Unresolved {
+			url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
+			in.add(CertificateFiles, stopsStart, in.edit(url, "Set "+name+", or use http"), "%v has https, but %s is not set", url, name)
+			return false
+		}
+	}
+	return true
+}
+
+func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
+	file, named := in.Files[s.prefix+name]
+	setting := in.Settings.Get(s.prefix + name)
+	if !named {
+		return true
+	}
+
+	// An authority is read once, and etcd starts even if it is none.
+	does, id := s.effect, CertificateFiles
+	if name == "trusted-ca-file" {
+		does = stopsStart
+	}
+	if !in.checkFile(id, does, setting, file) {
+		return false
+	}
+	if name == "trusted-ca-file" && !file.Mode.IsDir() {
+		does, id = s.effect, CertificateUnusable
+	}
+
+	if file.Invalid != "" {
+		with := ""
+		if cert := in.Files[s.prefix+"cert-file"]; name == "key-file" {
+			with = " with " + cert.Name
+		}
+		in.add(id, does, in.renewal("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
+	}
+	return file.Invalid == ""
+}
+
+// checkFile returns false unless etcd can read a file, and we could.
+func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file host.File) bool {
+	switch {
+	case file.Unchecked != "", file.Name == "":
+	case file.OnHost == "":
+		in.add(PathNotMounted, does, nil, "%s, its %v, is in none of the volumes of its pod", file.Name, setting)
+	case file.Missing && in.Prepared:
+		in.add(id, mayStop, in.edit(setting, "Put that file back, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+	case file.Missing:
+		in.add(id, does, in.edit(setting, "Put that file back, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+	case file.Refused != nil:
+		in.add(FileAccessDenied, does, in.grant(file.Path, "r"), "it may not read %s, its %v: %s", file.OnHost, setting, in.refused(file.Refused))
+	default:
+		return true
+	}
+	return false
+}
+
+func (in *inspection) refused(r *host.Refusal) string {
+	return "it runs as the user " + in.User.V.Name + ", and " + r.Path + " belongs to " + r.Owner + ", with the mode " + octal(r.Mode)
+}
+
+func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
+
+// grant returns the step that gives the user of etcd these permissions. A directory on the way may have other
+// users, so it keeps its owner.
+func (in *inspection) grant(p host.Path, permissions string) []display.Step {
+	user, path := display.ShellQuote(in.User.V.Name), display.ShellQuote(p.OnHost)
+	switch {
+	case p.Refused.Above:
+		return do("Let the user of etcd pass through that directory:", "chmod a+x "+display.ShellQuote(p.Refused.Path))
+	case p.Missing:
+		return do("Give the user of etcd a directory of its own for that file.")
+	}
+	return do("Give that file to the user of etcd:", "chown "+user+" "+path, "chmod u+"+permissions+" "+path)
+}
+
+// renewal adds how the platform issues certificates.
+func (in *inspection) renewal(text string) []display.Step {
+	if renew := in.Site.Renew(); len(renew) > 0 {
+		return do(text+" If there is none, issue it again:", renew...)
+	}
+	return do(text)
+}
+
+func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
+	file, leaf := in.Files[s.prefix+"cert-file"], chain[0]
+	unusable := func(format string, args ...any) {
+		in.add(CertificateUnusable, s.effect, in.renewal("Put a certificate without that fault at "+file.OnHost+", with its key."),
+			"%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
+	}
+
+	authority := in.Files[s.prefix+"trusted-ca-file"]
+	_, ownClientCertificate := in.Files[s.prefix+"client-cert-file"]
+	switch peers := s.effect == stopsPeers; {
+	case in.now.After(leaf.NotAfter):
+		unusable("has expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
+	case in.now.Before(leaf.NotBefore):
+		unusable("is not valid before %s UTC, which may also be the fault of this host's clock", leaf.NotBefore.UTC().Format(time.DateTime))
+	case !host.Allows(leaf, x509.ExtKeyUsageServerAuth):
+		unusable("is not for a server: it lacks the usage serverAuth")
+	case peers && len(authority.Certificates) > 0 && !ownClientCertificate && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
+		unusable("lacks the usage clientAuth, without which the other members reject it")
+	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
+		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
+	default:
+		advertised := in.Settings.Get(s.advertised)
+		for _, u := range in.Settings.URLs(s.advertised) {
+			if u.TLS() && !u.Unix() && leaf.VerifyHostname(u.Host) != nil && !net.ParseIP(u.Host).IsUnspecified() {
+				unusable("lacks the address %s of %v", u.Host, advertised)
+				return
+			}
+		}
+	}
+}

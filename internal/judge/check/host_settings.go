@@ -1,0 +1,201 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// This file follows parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
+
+func (in *inspection) checkDefinition() {
+	for _, f := range in.Flaws {
+		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
+		if f.Origin.File != "" {
+			clause += " (" + f.Origin.String() + ")"
+		}
+		if f.Mend != "" {
+			mend = do(f.Mend)
+		}
+
+		if f.Fatal {
+			in.add(DefinitionInvalid, stopsStart, mend, "%s", clause)
+		} else {
+			in.add(SettingIgnored, mayStop, mend, "%s", clause)
+		}
+	}
+
+	for _, twin := range in.Twins {
+		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" /root"),
+			"%s describes the same pod as %s, and the kubelet uses either, whatever their names end with", twin, in.Definition)
+	}
+}
+
+// edit returns the step that changes a setting where it is written.
+func (in *inspection) edit(s host.Setting, what string) []display.Step {
+	text := what + " in " + s.Origin.String() + "."
+	if s.Origin.Line == 0 {
+		text = what + "."
+	}
+	if s.Origin.Line == 0 || in.Site.Name != platform.Systemd && in.Site.Name != platform.Debian {
+		text += " " + in.Site.Configure()
+	}
+	return do(strings.TrimSpace(text))
+}
+
+// reject adds a setting that etcd does not take, unless the process runs with it: that etcd is newer than our table.
+func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ...any) {
+	same := func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value }
+	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
+		return
+	}
+	in.add(id, stopsStart, in.edit(s, mend), format, args...)
+}
+
+// checkSettings returns false if the settings are unknown, so that the other checks would judge defaults.
+func (in *inspection) checkSettings() (known bool) {
+	if !in.checkCommandLine() {
+		return false
+	}
+
+	if setting, ok := in.Settings.ConfigFile(); ok {
+		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, stopsStart, setting, file) {
+			return false
+		} else if file.Invalid != "" {
+			in.add(ConfigFileUnreadable, stopsStart, do("Correct the file at that place. Indent with spaces only."), "%s", file.Invalid)
+			return false
+		}
+	}
+
+	in.checkIgnored()
+	before := len(in.flaws)
+	for _, s := range in.Settings.Used() {
+		if in.knows(s.Name) && !s.Unresolved && !s.NoValue {
+			in.checkValue(s)
+		}
+	}
+	if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
+		return false
+	}
+
+	in.checkCombinations()
+	in.checkTiming()
+	return true
+}
+
+// minor returns the version for the table of flags; "" if it is not known which flags the member has.
+func (in *inspection) minor() string {
+	if slices.Contains(host.Minors, in.Minor()) {
+		return in.Minor()
+	}
+	return ""
+}
+
+func (in *inspection) knows(flag string) bool {
+	minors := host.MinorsWith(flag)
+	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
+}
+
+// hint says what an unknown name may have been meant to be, in the spelling of that setting.
+func (in *inspection) hint(s host.Setting) string {
+	spell := func(flag string) string {
+		switch s.Form {
+		case host.Variable:
+			return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+		case host.Key:
+			return flag
+		}
+		return "--" + flag
+	}
+
+	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
+	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
+	case stable != s.Name && in.knows(stable):
+		return "; it is now " + spell(stable)
+	case len(minors) > 0 && stable != s.Name && minors[0] < in.minor():
+		return "; only " + display.List(minors) + " had it, and --feature-gates has replaced most such switches"
+	case len(minors) > 0:
+		return "; it is in " + display.List(minors)
+	case near != "":
+		return "; the nearest is " + spell(near)
+	}
+	return ""
+}
+
+func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.minor()) }
+
+// checkCommandLine returns false after an argument at which etcd would stop, because the rest may be misread.
+func (in *inspection) checkCommandLine() bool {
+	newer := in.Version != "" && in.minor() == ""
+	_, fromFile := in.Settings.ConfigFile()
+	before, previous := len(in.flaws), host.Setting{}
+	for _, s := range in.Settings.All {
+		_, variableToo := in.variable(s.Name)
+		switch {
+		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch:
+			in.reject(FlagUnknown, s, "Join them with =", "the value of %v follows a space, but a switch takes it only after =", previous)
+		case s.Form == host.Operand && len(in.flaws) == before:
+			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
+		case s.Form != host.Flag, s.Unresolved && s.Value == "" && host.KindOf(s.Name) == "":
+		case !in.knows(s.Name) && !newer:
+			written := s.Written
+			if i := strings.IndexAny(written, " \t"); i >= 0 { // A value is in the same argument, and may be a secret.
+				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
+				break
+			}
+			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.etcd(), s, in.hint(s))
+		case s.NoValue:
+			in.reject(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
+		case variableToo && !fromFile:
+			v, _ := in.variable(s.Name)
+			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
+		}
+		previous = s
+	}
+	return len(in.flaws) == before
+}
+
+// shown returns a stray argument for a message, unless it may be the value of a secret.
+func shown(s, previous host.Setting) string {
+	if previous.Quoted() != config.Quote(previous.Value) || strings.Contains(s.Value, "password") || strings.Contains(s.Value, "token") {
+		return ""
+	}
+	return ": " + config.Quote(s.Value)
+}
+
+func (in *inspection) variable(name string) (host.Setting, bool) {
+	i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Form == host.Variable && s.Name == name })
+	if i < 0 {
+		return host.Setting{}, false
+	}
+	return in.Settings.All[i], true
+}
+
+func (in *inspection) checkIgnored() {
+	file, fromFile := in.Settings.ConfigFile()
+	var beside []string
+	for _, s := range in.Settings.All {
+		used, inFile := in.Settings.Lookup(s.Name)
+		switch {
+		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || s.Value == ""):
+		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
+		case s.Shape == host.Misplaced:
+			in.add(SettingIgnored, mayStop, in.edit(s, "Move it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
+				"and peer-transport-security, without peer-, and no others do", s)
+		case s.Form != host.Flag && !in.knows(s.Name) && !in.InContainer && (in.Version == "" || in.minor() != ""):
+			in.add(SettingIgnored, mayStop, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",
+				in.etcd(), s, in.hint(s))
+		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value != s.Value):
+			beside = append(beside, s.String())
+		}
+	}
+
+	if len(beside) > 0 {
+		in.add(SettingIgnored, stopsNothing, do("Write these settings into "+file.Value+", or remove them."),
+			"etcd ignores %s, because it takes all settings from its configuration file %s", display.List(beside), file.Value)
+	}
+}

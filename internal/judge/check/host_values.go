@@ -1,0 +1,198 @@
+package check
+
+import (
+	"crypto/tls"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// choices are the values of the flags that take only a few.
+var choices = map[string]struct {
+	id     ID
+	values []string
+}{
+	"initial-cluster-state": {SettingInvalid, []string{"new", "existing"}},
+	"auto-compaction-mode":  {SettingInvalid, []string{"periodic", "revision"}},
+	"logger":                {LoggingInvalid, []string{"zap", "capnslog"}},
+	"log-level":             {LoggingInvalid, []string{"debug", "info", "warn", "warning", "error", "dpanic", "panic", "fatal"}},
+	"tls-min-version":       {TLSSettingsInvalid, []string{"TLS1.2", "TLS1.3"}},
+	"tls-max-version":       {TLSSettingsInvalid, []string{"TLS1.2", "TLS1.3"}},
+}
+
+func (in *inspection) checkValue(s host.Setting) {
+	invalid := func(id ID, why string) { in.reject(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why) }
+
+	kind, choice := host.KindOf(s.Name), choices[s.Name]
+	if strings.HasSuffix(s.Name, "-urls") { // In the file, they are one string.
+		kind = host.URLs
+	}
+	if why := wrongType(s, kind); why != "" {
+		invalid(SettingInvalid, why)
+		return
+	}
+
+	switch {
+	case s.Value == "" && (s.Form == host.Key || kind != host.URLs):
+	case kind == host.URLs && s.Name != "cors":
+		for text := range strings.SplitSeq(s.Value, ",") {
+			if why := wrongURL(s.Name, text); why != "" && s.Value != "" {
+				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
+				return
+			}
+		}
+	case choice.values != nil && !slices.Contains(choice.values, s.Value) && (s.Name != "log-level" || !slices.Contains(choice.values, strings.ToLower(s.Value))):
+		invalid(choice.id, "but must be one of "+strings.Join(slices.DeleteFunc(slices.Clone(choice.values), isOutdatedChoice), ", "))
+	case s.Name == "auto-compaction-retention" && !isRetention(s.Value):
+		invalid(SettingInvalid, "but must be a number of hours or revisions, or a duration such as 30m")
+	case s.Name == "auth-token" && !isTokenProvider(s.Value):
+		invalid(TokenSettingsInvalid, "but must be simple, or jwt with sign-method and keys")
+	case s.Name == "feature-gates":
+		in.checkGates(s)
+	case s.Name == "cipher-suites":
+		for name := range strings.SplitSeq(s.Value, ",") {
+			if !isCipherSuite(name) {
+				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written, "%v has %s, which is not Go's name of a cipher suite", s, config.Quote(name))
+			}
+		}
+	}
+}
+
+// gates are those in etcd's server/features/etcd_gate.go of 3.7. Patch releases add more, so an unknown one is not certain to fail.
+var gates = []string{
+	"AllAlpha", "AllBeta", "CompactHashCheck", "FastLeaseKeepAlive", "InitialCorruptCheck", "LeaseCheckpoint", "LeaseCheckpointPersist",
+	"PriorityRequest", "SetMemberLocalAddr", "StopGRPCServiceOnDefrag", "TxnModeWriteWithSharedBuffer",
+}
+
+func (in *inspection) checkGates(s host.Setting) {
+	for entry := range strings.FieldsFuncSeq(s.Value, func(r rune) bool { return r == ',' }) {
+		gate, value, _ := strings.Cut(entry, "=")
+		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
+			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v has %s, without =true or =false", s, config.Quote(entry))
+		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
+			in.add(SettingInvalid, mayStop, in.edit(s, "Correct "+s.Written), "%v has %s, which etcd 3.7 does not know", s, config.Quote(gate))
+		}
+	}
+}
+
+func isTokenProvider(value string) bool {
+	kind, options, _ := strings.Cut(value, ",")
+	return kind == "simple" || kind == "jwt" && strings.Contains(options, "sign-method=") && strings.Contains(options, "-key=")
+}
+
+func isOutdatedChoice(value string) bool {
+	return value == "capnslog" || value == "warning" || value == "dpanic"
+}
+
+// wrongType says why a value does not fit the kind of its flag; "" if it does. The configuration file goes
+// through JSON, where a duration is a number, and nothing is converted from a string.
+func wrongType(s host.Setting, kind host.Kind) string {
+	_, notSwitch := strconv.ParseBool(s.Value)
+	_, notInteger := strconv.ParseInt(s.Value, 0, 64)
+	_, notUnsigned := strconv.ParseUint(s.Value, 0, 64)
+	_, notDuration := time.ParseDuration(s.Value)
+
+	if s.Form == host.Key {
+		list := slices.Contains([]string{"log-outputs", "cipher-suites"}, s.Name)
+		switch {
+		case kind == host.Switch && s.Shape != host.Boolean:
+			return "but must be true or false, without quotes"
+		case (kind == host.Integer || kind == host.Unsigned) && s.Shape != host.Number, kind == host.Unsigned && strings.HasPrefix(s.Value, "-"):
+			return "but must be a whole number, without quotes or a unit"
+		case kind == host.Duration && s.Shape != host.Number:
+			return "but in this file a duration is a number of nanoseconds"
+		case (kind == host.Other || kind == host.URLs) && !list && s.Shape == host.Number:
+			return "but must be in quotes, because it is a string"
+		case list && s.Shape != host.List:
+			return "but must be a list, as in [a, b]"
+		case !list && (s.Shape == host.List || s.Shape == host.Section):
+			return "but must be one string, with commas between its parts"
+		}
+		return ""
+	}
+
+	switch {
+	case kind == host.Switch && notSwitch != nil:
+		return "but must be true or false"
+	case kind == host.Integer && notInteger != nil, kind == host.Unsigned && notUnsigned != nil:
+		return "but must be a whole number, without a unit"
+	case kind == host.Duration && notDuration != nil:
+		return "but must be a duration such as 5s"
+	}
+	return ""
+}
+
+func wrongURL(flag, text string) string {
+	u, err := host.ParseURL(text)
+	if err != nil {
+		return err.Error()
+	}
+
+	_, isAddress := u.Socket()
+	_, badPort := strconv.ParseUint(u.Port, 10, 16)
+	switch listens := slices.Contains(host.ListenFlags, flag); {
+	case u.Unix():
+	case u.Host == "" && listens:
+		return "has no address; write 0.0.0.0 for all"
+	case u.Host == "":
+		return "has no host"
+	case listens && badPort != nil && u.Port != "":
+		return "has no valid port"
+	case listens && !isAddress && u.Port != "":
+		return "has a host name, but etcd listens only at an IP address or localhost"
+	}
+	return ""
+}
+
+func isRetention(value string) bool {
+	hours, err := strconv.Atoi(value)
+	_, notDuration := time.ParseDuration(value)
+	return err == nil && hours >= 0 || notDuration == nil
+}
+
+func isCipherSuite(name string) bool {
+	return slices.ContainsFunc(slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()), func(c *tls.CipherSuite) bool {
+		return c.Name == name || c.Name == name+"_SHA256" && strings.HasSuffix(name, "POLY1305")
+	})
+}
+
+func (in *inspection) checkCombinations() {
+	settings := in.Settings
+	listen, listens := settings.Lookup("listen-client-urls")
+	if _, advertises := settings.Lookup("advertise-client-urls"); listens && !advertises && listen.Form != host.Key && !settings.Partial {
+		in.reject(URLInvalid, listen, "Add --advertise-client-urls beside it", "%v needs --advertise-client-urls, which is not set", listen)
+	}
+
+	initial, listed := settings.Lookup("initial-cluster")
+	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
+		if other := settings.Get(name); listed && initial.Value != "" && other.Value != "" && in.knows(name) {
+			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which exclude each other", initial, other)
+		}
+	}
+
+	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
+	if oldest.Value == "TLS1.3" && ciphers.Value != "" {
+		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v is only for TLS1.2, which %v rules out", ciphers, oldest)
+	}
+	if newest := settings.Get("tls-max-version"); oldest.Value == "TLS1.3" && newest.Value == "TLS1.2" {
+		in.reject(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is below %v", newest, oldest)
+	}
+}
+
+func (in *inspection) checkTiming() {
+	heartbeat, election := in.Settings.Get("heartbeat-interval"), in.Settings.Get("election-timeout")
+	beat, err := strconv.ParseUint(heartbeat.Value, 0, 32)
+	timeout, timeoutErr := strconv.ParseUint(election.Value, 0, 32)
+	if err != nil || timeoutErr != nil || heartbeat.Unresolved || election.Unresolved {
+		return
+	}
+
+	if beat == 0 || timeout < 5*beat || timeout > 50_000 {
+		in.add(TimingInvalid, stopsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
+			heartbeat, beat, election, timeout)
+	}
+}

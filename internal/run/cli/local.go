@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// LocalHelp is the help of the flag --local.
+const LocalHelp = "Use the etcd on this host: find its endpoint, certificates and platform in its unit, manifest or process. This usually needs root."
+
+// Local returns the configuration with the clusters that have a member on this host, for --local.
+func Local(ctx context.Context, file *config.File) (*config.File, error) {
+	if file.NamesEndpoints() {
+		return nil, UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
+	}
+
+	here := local.Look(ctx)
+	hosts := here.Clusters()
+	if len(hosts) == 0 {
+		return nil, fmt.Errorf("--local: %w", NoMember(here))
+	}
+
+	clusters := host.Reach(hosts, file.Clusters()[0])
+	for i, h := range hosts {
+		switch m := h.Members[0]; {
+		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
+			return nil, fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
+		case m.Connection.Endpoint == "" && len(m.Data.Stored.V.Members) < 2:
+			return nil, fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
+		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
+			return nil, fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
+		}
+	}
+	return file.WithClusters(clusters), nil
+}
+
+// NoMember says why a look at the host has found no member to use.
+func NoMember(here *host.Host) error {
+	switch {
+	case len(here.Denied) > 0:
+		return fmt.Errorf("this user may not read %s: use sudo", here.Denied[0])
+	case here.NoEtcd != "":
+		return errors.New(strings.TrimSuffix(here.NoEtcd, "."))
+	}
+	return errors.New(strings.TrimSuffix(strings.Join(append([]string{"no member was found on this host."}, here.Notes...), " "), "."))
+}
+
+// LocalHint returns a sentence on --local if nothing has named an endpoint, and the default does not answer.
+func LocalHint(ctx context.Context, file *config.File) string {
+	if file.NamesEndpoints() || DefaultAnswers(ctx, file.Clusters()[0].TLS.Enabled) {
+		return ""
+	}
+	return "No etcd answers at " + config.DefaultEndpoint + ", which is the default. To use the etcd on this host, add --local; for another, --endpoints."
+}
+
+// answerLimit is enough for one round trip through a tunnel, and leaves half of the second in which diagnose
+// answers for a member that does not start.
+const answerLimit = 500 * time.Millisecond
+
+// DefaultAnswers reports whether a server of gRPC is at the default endpoint. With TLS, any server counts.
+func DefaultAnswers(ctx context.Context, encrypted bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", config.DefaultEndpoint)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = conn.Close() }()
+	if encrypted {
+		return true
+	}
+
+	// Each side of HTTP/2 begins with a frame of settings (RFC 9113, section 3.4).
+	settings := []byte{0, 0, 0, 4, 0, 0, 0, 0, 0}
+	deadline, _ := ctx.Deadline()
+	if conn.SetDeadline(deadline) != nil {
+		return false
+	}
+	if _, err := conn.Write(slices.Concat([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), settings)); err != nil {
+		return false
+	}
+
+	header := make([]byte, len(settings))
+	_, err = io.ReadFull(conn, header)
+	return err == nil && header[0] == 0 && header[3] == settings[3]
+}

@@ -1,0 +1,101 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// Host is what was found on the machine on which the diagnosis ran.
+type Host struct {
+	Summary string       `json:"summary"`
+	Members []HostMember `json:"members"`
+	Notes   []string     `json:"notes"` // on what was not looked at
+}
+
+// HostMember is a member on that machine. What is unknown is left out.
+type HostMember struct {
+	Name       string        `json:"name"`
+	Platform   platform.Name `json:"platform,omitempty"`
+	Definition string        `json:"definition,omitempty"`
+	PID        int           `json:"pid,omitempty"` // left out if it does not run
+	Version    string        `json:"version,omitempty"`
+	DataDir    string        `json:"data_dir,omitempty"`
+	Disk       string        `json:"disk,omitempty"`
+	FreeBytes  *int64        `json:"free_bytes,omitempty"`
+}
+
+// hostOf returns nil if the host was not looked at.
+func hostOf(in Input) *Host {
+	if in.Host == nil {
+		return nil
+	}
+
+	h := &Host{Summary: in.Host.Summary(in.Config), Members: []HostMember{}, Notes: append([]string{}, in.Host.Notes...)}
+	if len(in.Host.Members) > 0 && in.Host.NoEtcd != "" {
+		h.Notes = append(h.Notes, in.Host.NoEtcd)
+	}
+
+	unread := slices.Clone(in.Host.Denied)
+	for _, m := range in.Host.Members {
+		h.Members = append(h.Members, hostMemberOf(m))
+		for _, p := range m.Paths() {
+			if p.Denied {
+				unread = append(unread, p.OnHost)
+			} else if p.Unchecked != "" {
+				h.Notes = append(h.Notes, strings.TrimSpace(p.Name+" was not checked: "+p.Unchecked+"."))
+			}
+		}
+	}
+	if len(unread) > 0 {
+		h.Notes = append(h.Notes, "This user may not read "+strings.Join(unread, ", ")+". With sudo, that is checked, too.")
+	}
+	return h
+}
+
+func hostMemberOf(m *host.Member) HostMember {
+	shown := HostMember{Name: m.Name(), Platform: m.Site.Name, Definition: m.Definition, Version: m.Version, DataDir: m.Data.OnHost}
+	if m.Process != nil {
+		shown.PID = m.Process.PID
+	}
+	if disk, known := m.Data.Disk.Get(); known {
+		shown.Disk, shown.FreeBytes = disk.Device+" at "+disk.MountPoint+" ("+disk.Type+")", &disk.Free
+	}
+	return shown
+}
+
+// found is the line below the title.
+func (r Report) found() display.Section {
+	if r.Host == nil {
+		return display.Section{}
+	}
+	return display.Section{Items: []display.Item{{Text: r.Host.Summary}}}
+}
+
+func (r Report) hostSection() display.Section {
+	s := display.Section{Title: "This host"}
+	if r.Host == nil {
+		return s
+	}
+
+	for _, m := range r.Host.Members {
+		if m.FreeBytes != nil {
+			s.Items = append(s.Items, display.Item{
+				Text: m.Name + " has its data in " + m.DataDir + ", on " + m.Disk + ", with " + display.Bytes(float64(*m.FreeBytes)) + " free.",
+			})
+		}
+	}
+	for _, note := range r.Host.Notes {
+		s.Items = append(s.Items, display.Item{Text: note})
+	}
+	return s
+}
+
+// SettledByHost reports whether the host has shown a reason for the health that no longer observation would change.
+func (r Report) SettledByHost() bool {
+	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.Source == check.Host && f.ID.Has(check.DecidesHealth) })
+}

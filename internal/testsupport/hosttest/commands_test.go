@@ -1,0 +1,161 @@
+package hosttest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+func TestOnlyLocalLetsACommandWrite(t *testing.T) {
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.comesUp()
+
+	m.expect(diagnose, 0, "Found node-a (kubeadm, "+manifest+")", "with "+pki+"healthcheck-client.crt")
+	m.expect("etcd-monitor ctl --command-timeout=1s put a b", 1, "add --local")
+	m.expect("etcd-monitor benchmark write --ops=10 --dial-timeout=1s", 1, "add --local")
+	m.expect("timeout 2 etcd-monitor serve || true", 0, "add --local")
+	m.expect("etcd-monitor ctl --local get a --count-only -w fields", 0, `"Count" : 0`)
+
+	m.expect("etcd-monitor ctl --local put a b && etcd-monitor ctl --local get a", 0, "a\nb\n")
+	m.expect("etcd-monitor benchmark write --local --ops=10", 0)
+	m.expect("etcd-monitor ctl --local --endpoints=localhost:1 get a", 2, "cannot be combined")
+	m.expect("etcd-monitor serve --local --endpoints=localhost:1", 2, "cannot be combined")
+	m.expect("cd /root; etcd-monitor ctl --local snapshot save b.db && etcd-monitor ctl --local snapshot restore b.db", 0, "mv "+manifest+" /root", "!systemctl")
+
+	m.Run("etcd-monitor render config --local --storage.path=/run/history.db >/run/monitor.yml; etcd-monitor check config /run/monitor.yml")
+	for port, how := range map[string]string{"8081": "--local", "8082": "--config.file=/run/monitor.yml"} {
+		m.Run(fmt.Sprintf("etcd-monitor serve %s --web.listen-address=127.0.0.1:%s >/run/%[2]s.log 2>&1 &", how, port))
+		etcdtest.Eventually(t, time.Minute, how+" sees a quorum", func() bool {
+			log, _ := m.Try("cat /run/" + port + ".log")
+			return strings.Contains(log, "quorum=true")
+		})
+	}
+
+	m.stop()
+	m.set("quota-backend-byte", "1")
+	m.write()
+	m.start()
+	etcdtest.Eventually(t, time.Minute, "etcd ends", m.ended)
+	m.expect(`script -qec "etcd-monitor explain" /dev/null`, 0, "reading the log of node-a", "quota-backend-byte")
+}
+
+func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.background("etcd --name=plain --data-dir=/run/plain", "2379")
+
+	m.expect(diagnose, 0, "default is healthy", "also has the member node-a", "etcd (process", "127.0.0.1:2379, which it needs")
+	if all := diagnoseAll(t, m.Machine); len(all) != 1 || all[0].Cluster != "default" {
+		t.Errorf("the clusters are %v", all)
+	}
+}
+
+func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
+	t.Parallel()
+	for _, l := range []layout{staticPod, variables, configFile} {
+		t.Run(string(l), func(t *testing.T) {
+			t.Parallel()
+			m := usual(t, l)
+			m.comesUp()
+			m.set("quota-backend-bytes", "8GB")
+			m.write()
+			m.expect(diagnose, 0, "will not start the next time", "8GB", "!critical")
+
+			m.set("quota-backend-bytes", "4294967296")
+			m.write()
+			m.expect(diagnose, 0, "settings_changed", "!critical")
+		})
+	}
+}
+
+func TestASecondClusterIsJudgedToo(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	m.comesUp()
+	m.Write("/etc/systemd/system/etcd-events.service", "[Service]\nExecStart=/usr/local/sbin/etcd --name=events --data-dir=/var/lib/events \\\n"+
+		"  --listen-client-urls=http://127.0.0.1:2383 --advertise-client-urls=http://127.0.0.1:2383 \\\n  --listen-peer-urls=http://192.0.2.99:2382\n")
+
+	m.expect(diagnose, 0, "also has the member events")
+	m.Run("ln -s ../etcd-events.service /etc/systemd/system/multi-user.target.wants")
+	m.expect(diagnose, 4, "default is healthy", "etcd-events is unhealthy", "etcd-events.service:4", "systemctl start --no-block etcd-events")
+	m.expect("etcd-monitor ctl --local put a b", 2, "--cluster is required")
+	m.expect("etcd-monitor ctl --local --cluster=default put a b", 0)
+}
+
+// TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
+func TestAMemberOfThreeComesBack(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	initial := "node-a=https://" + Address + ":2380,b=https://" + Address + ":3380,c=https://" + Address + ":4380"
+	m.set("initial-cluster", initial)
+	m.set("heartbeat-interval", "")
+	m.set("election-timeout", "")
+	m.write()
+
+	// Under another name, they are not found, as if they ran on other hosts.
+	m.Run("ln -s /usr/local/sbin/etcd /run/elsewhere")
+	for name, port := range map[string]string{"b": "33", "c": "43"} {
+		flags := fmt.Sprintf("--name=%s --data-dir=/run/%[1]s --initial-cluster=%s --client-cert-auth --peer-client-cert-auth", name, initial)
+		for _, s := range m.settings {
+			if strings.HasSuffix(s.name, "-file") || strings.HasSuffix(s.name, "-urls") && s.name != "listen-metrics-urls" {
+				flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
+			}
+		}
+		m.background("/run/elsewhere "+flags, port+"80")
+	}
+	m.comesUp()
+	m.stop()
+	m.Run("truncate -s 10000 " + dataDir + "/member/snap/db; rm " + Journal)
+
+	// Without its database, it knows the others only by --initial-cluster, where they have other ports than it.
+	if d := m.diagnose(); d.first().ID != check.CorruptDatabase {
+		t.Fatal(d)
+	}
+	m.Run("rm -r " + dataDir + "/member")
+	m.Run(strings.Replace(m.client(), ":2379", ":3379", 1) + "--dial-timeout=20s member replace node-a node-a --peer-urls=https://" + Address + ":2380 --yes >/run/replace 2>&1 &")
+	m.set("initial-cluster-state", "existing")
+	m.write()
+	m.joins()
+
+	m.stop()
+	m.Run("printf XXXXXXXX | dd of=$(ls " + dataDir + "/member/wal/*.wal) bs=1 seek=200 conv=notrunc status=none; rm " + Journal)
+	var d diagnosis
+	etcdtest.Eventually(t, time.Minute, "the others have a quorum", func() bool { d = m.diagnose(); return d.Health == "degraded" })
+	if d.first().ID != check.CorruptWAL || len(d.first().Steps) == 0 {
+		t.Fatal(d)
+	}
+
+	for _, command := range d.first().Steps[0].Commands {
+		switch {
+		case strings.HasPrefix(command, "systemctl start"):
+			m.joins()
+		case strings.HasPrefix(command, "etcd-monitor"):
+			m.Run(command + " --yes >/run/replace 2>&1 &")
+		case !strings.HasPrefix(command, "systemctl"):
+			m.Run(command)
+		}
+	}
+}
+
+// joins starts the member when it has been added, and waits until it is promoted.
+func (m *member) joins() {
+	m.t.Helper()
+	defer func() {
+		if m.t.Failed() {
+			m.t.Log(m.Read("/run/replace"))
+		}
+	}()
+
+	etcdtest.Eventually(m.t, time.Minute, "it is added", func() bool {
+		said, _ := m.Try("cat /run/replace")
+		return strings.Contains(said, "initial-cluster-state") || strings.Contains(said, "INITIAL_CLUSTER_STATE")
+	})
+	m.comesUp()
+	etcdtest.Eventually(m.t, time.Minute, "the replacement ends", func() bool { _, code := m.Try("pgrep -x etcd-monitor"); return code != 0 })
+	m.Run("rm /run/replace")
+}

@@ -1,0 +1,123 @@
+// Package hosttest gives a test a machine of its own, on which it can install, spoil and start a real etcd: its own
+// processes, network, /etc, /root, /run, /var/lib and /var/log. Its tests hold what etcd-monitor says about a host
+// against what etcd does there.
+package hosttest
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// Address is the one that a machine has besides the loopback. It has no route to any other.
+const Address = "192.0.2.10"
+
+// boot gets the programs etcd-monitor and etcd. It has no systemd: journalctl prints the file Journal.
+const boot = `set -eu
+mount -t tmpfs -o mode=755 none /run
+mkdir /run/etc /run/work
+mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /etc
+for dir in /var/lib /var/log /usr/local/sbin; do mount -t tmpfs -o mode=755 none $dir; done
+touch /usr/local/sbin/etcd-monitor /usr/local/sbin/etcd
+mount --bind "$1" /usr/local/sbin/etcd-monitor
+mount --bind "$2" /usr/local/sbin/etcd
+mount -t tmpfs -o mode=700 none /root
+
+mkdir /run/bin /run/bin-work
+printf '#!/bin/sh\ncat ` + Journal + ` 2>/dev/null || true\n' >/run/bin/journalctl
+chmod +x /run/bin/journalctl
+mount -t overlay overlay -o lowerdir=/usr/bin,upperdir=/run/bin,workdir=/run/bin-work /usr/bin
+for dir in /lib/systemd/system /etc/systemd/system /etc/kubernetes; do [ ! -d $dir ] || mount -t tmpfs -o mode=755 none $dir; done
+
+echo nameserver 127.0.0.1 >/etc/resolv.conf
+printf 'root:x:0:0::/root:/bin/sh\netcd:x:990:990::/:/bin/sh\nbob:x:991:991::/:/bin/sh\n' >/etc/passwd
+printf 'root:x:0:\netcd:x:990:\nbob:x:991:\n' >/etc/group
+echo 'passwd: files' >/etc/nsswitch.conf
+hostname node-a
+ip link set lo up
+ip address add ` + Address + `/32 dev lo
+echo ready
+while :; do sleep 1000 & wait; done`
+
+// Journal is the file that stands in for the journal of every unit.
+const Journal = "/var/log/journal.txt"
+
+// Machine is a host that ends with its test.
+type Machine struct {
+	t   testing.TB
+	pid string // of its first process
+}
+
+// New starts a machine with these programs as etcd-monitor and etcd. Without root, the test is skipped.
+func New(t testing.TB, monitor, etcd string) *Machine {
+	t.Helper()
+	suite.Starts(t, "a machine of its own")
+	for _, program := range []string{"unshare", "nsenter", "setpriv", "ip", "bash"} {
+		if _, err := exec.LookPath(program); err != nil || runtime.GOOS != "linux" || os.Geteuid() != 0 {
+			t.Skipf("*** NOT TESTED: a machine of its own needs Linux, root and %s ***", program)
+		}
+	}
+
+	var said strings.Builder
+	cmd := suite.Command(t, "unshare", "--mount", "--pid", "--net", "--uts", "--fork", "--kill-child", "--mount-proc", "bash", "-c", boot, "boot", monitor, etcd)
+	cmd.Stderr = &said
+	out, err := cmd.StdoutPipe()
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, cmd.Start())
+	if line, _ := bufio.NewReader(out).ReadString('\n'); line != "ready\n" {
+		t.Skipf("*** NOT TESTED: this machine does not let root make another: %v: %s ***", cmd.Wait(), &said)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // The context of the test has ended it.
+
+	first, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", cmd.Process.Pid))
+	etcdtest.OK(t, err)
+	return &Machine{t: t, pid: strings.TrimSpace(string(first))}
+}
+
+// Try runs a script as root, and returns what it prints and its exit code.
+func (m *Machine) Try(script string) (output string, code int) {
+	m.t.Helper()
+	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "bash", "-euc", script)
+	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C"}
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		m.t.Fatal(err)
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// Run runs a script that must succeed.
+func (m *Machine) Run(script string) string {
+	m.t.Helper()
+	output, code := m.Try(script)
+	if code != 0 {
+		m.t.Fatalf("%s: exit code %d: %s", script, code, output)
+	}
+	return output
+}
+
+// Path returns where the test finds a file of the machine.
+func (m *Machine) Path(file string) string { return "/proc/" + m.pid + "/root" + file }
+
+// Write creates or replaces a file that everybody can read, with its directories.
+func (m *Machine) Write(file, text string) {
+	m.t.Helper()
+	etcdtest.OK(m.t, os.MkdirAll(filepath.Dir(m.Path(file)), 0o755))
+	etcdtest.OK(m.t, os.WriteFile(m.Path(file), []byte(text), 0o644))
+}
+
+// Read returns a file.
+func (m *Machine) Read(file string) string {
+	m.t.Helper()
+	text, err := os.ReadFile(m.Path(file))
+	etcdtest.OK(m.t, err)
+	return string(text)
+}

@@ -1,0 +1,161 @@
+package hosttest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+const asBob = "setpriv --reuid=bob --regid=bob --clear-groups "
+
+// background starts a command, and waits until something listens at a port.
+func (m *member) background(command, port string) {
+	m.t.Helper()
+	m.Run(command + " >>/run/background.log 2>&1 &")
+	etcdtest.Eventually(m.t, time.Minute, "it listens", func() bool { return strings.Contains(m.Run("ss -ltn"), ":"+port+" ") })
+}
+
+// expect runs a command, and checks its exit code, and what it says and, after !, does not say.
+func (m *member) expect(command string, code int, texts ...string) string {
+	m.t.Helper()
+	out, got := m.Try(command)
+	if got != code {
+		m.t.Errorf("%s: exit code %d, want %d:\n%s", command, got, code, out)
+	}
+	for _, text := range texts {
+		if text, never := strings.CutPrefix(text, "!"); strings.Contains(out, text) == never {
+			m.t.Errorf("%s: has %q is %v:\n%s", command, text, never, out)
+		}
+	}
+	return out
+}
+
+const (
+	diagnose = "etcd-monitor diagnose --duration=2s"
+	// ofBob are the flags of an etcd that needs nothing of root.
+	ofBob = " --name=bobs --data-dir=/run/bob/data --listen-peer-urls=http://127.0.0.1:3380 "
+)
+
+// withBob returns a machine without a member, on which the user bob has a directory.
+func withBob(t *testing.T) *member {
+	m := usual(t, staticPod)
+	m.Run("rm " + manifest + "; install -d -o bob /run/bob")
+	return m
+}
+
+func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
+	t.Parallel()
+	m := withBob(t)
+	m.Write("/root/secret.yml", "name: the-secret\nlisten-client-urls: http://127.0.0.1:3379\n")
+
+	// A copy of sh has the name, and takes any arguments.
+	m.Run("cp /bin/sh /run/bob/etcd; echo 'sleep 1000' >/run/bob/--config-file=x; ln -s /root/secret.yml /run/bob/link")
+	for _, file := range []string{"/root/secret.yml", "/run/bob/link", "/proc/1/root/root/secret.yml"} {
+		m.Run(asBob + "/run/bob/etcd -c 'sleep 1000; :' --config-file=" + file + " >/dev/null 2>&1 &")
+	}
+	etcdtest.Eventually(t, time.Minute, "they run", func() bool { out, _ := m.Try("pgrep -cx etcd"); return out == "3\n" })
+
+	m.expect(diagnose, 4, "of the user bob", "!the-secret", "!3379")
+}
+
+func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
+	t.Parallel()
+	m := withBob(t)
+
+	// Its member has a certificate beside those of root, and accepts only these.
+	other, err := etcdtest.NewCA(t.TempDir(), "other")
+	etcdtest.OK(t, err)
+	m.issue(other, "bob", etcdtest.Cert{Hosts: []string{"127.0.0.1"}})
+	m.background(asBob+"etcd"+ofBob+"--listen-client-urls=https://127.0.0.1:3379 --advertise-client-urls=https://127.0.0.1:3379 "+
+		"--client-cert-auth --trusted-ca-file="+pki+"ca.crt --cert-file="+pki+"bob.crt --key-file="+pki+"bob.key", "3379")
+	m.expect(diagnose, 5, "no_accepted_certificate", "!healthcheck", "!/proc/self")
+
+	m.Run("chmod a+r " + pki + "healthcheck-client.key")
+	m.expect(diagnose, 0, "bobs (process", "!/proc/self", "!ctl --local")
+	m.expect("etcd-monitor ctl --local put a b", 1, "no unit or manifest describes")
+}
+
+func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
+	t.Parallel()
+	m := withBob(t)
+
+	// Whatever is sent to the other host arrives at a listener of this machine, which counts it.
+	m.Run("ip route add local 198.51.100.0/24 dev lo")
+	m.background("etcd-monitor --endpoints=127.0.0.1:1 --web.listen-address=198.51.100.1:4000", "4000")
+	m.background(asBob+"etcd --name='$(reboot)' --data-dir=/run/bob/data --listen-peer-urls=http://127.0.0.1:3380 --listen-client-urls=http://127.0.0.1:3379 "+
+		"--advertise-client-urls=http://198.51.100.1:4000 --initial-advertise-peer-urls=https://198.51.100.1:4000 --quota-backend-bytes=1000000000", "3379")
+
+	out := m.expect(diagnose, 0, "using http://127.0.0.1:3379")
+	if connections := m.Run("ss -Htan dst 198.51.100.1"); connections != "" {
+		t.Errorf("it has connected to the other host:\n%s\n%s", connections, out)
+	}
+}
+
+func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	m.set("data-dir", "/root")
+	m.write()
+
+	for spoil, undo := range map[string]string{
+		"chown bob /etc/etcd.env": "chown root /etc/etcd.env", "chmod o+w " + unitFile: "chmod o-w " + unitFile,
+		"mv /etc/etcd.env /run/env; ln -s /run/env /etc/etcd.env; chown -h bob /etc/etcd.env": "mv /run/env /etc/etcd.env",
+	} {
+		m.Run(spoil)
+		m.expect(diagnose, 4, "is not believed", "No member was found", "!/root")
+		m.Run(undo)
+	}
+	m.expect(diagnose, 4, "Found node-a", "none of etcd", "!chown")
+}
+
+func TestItOnlyReads(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	if _, code := m.Try("strace -o /dev/null true"); code != 0 {
+		t.Skip("*** NOT TESTED: strace does not work here ***")
+	}
+	m.set("discovery-password", "the-secret")
+	m.comesUp()
+	m.stop()
+	m.set("discovery-pasword", "the-secret")
+	m.set("initial-cluster-token", "the-secret")
+	m.write()
+
+	m.Run("rm " + Journal + "; mkdir /run/path; printf '#!/bin/sh\ntouch /run/ran\n' >/run/path/journalctl; chmod +x /run/path/journalctl")
+	m.expect("PATH=/run/path:$PATH strace -f -o /run/trace -e trace=execve,flock,openat,connect "+diagnose, 4, "ETCD_DISCOVERY_PASWORD", "!the-secret")
+
+	trace := m.Read("/run/trace")
+	for _, never := range []string{"flock(", "O_RDWR|O_CREAT", `execve("/usr/local/sbin/etcd"`, `execve("/run/path`} {
+		if strings.Contains(trace, never) {
+			t.Errorf("it has called %s", never)
+		}
+	}
+	for line := range strings.Lines(trace) {
+		if strings.Contains(line, dataDir) && !strings.Contains(line, "O_RDONLY") {
+			t.Errorf("the data is not only read: %s", line)
+		}
+	}
+	if !strings.Contains(trace, dataDir+"/member/snap/db") {
+		t.Error("it has not looked at the database")
+	}
+
+	m.set("discovery-pasword", "")
+	m.write()
+	m.comesUp()
+	m.expect("strace -f -o /run/trace -e trace=openat "+diagnose+" && ! grep -E 'snap/db|\\.wal' /run/trace", 0)
+}
+
+func TestWithoutRoot(t *testing.T) {
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.comesUp()
+
+	m.expect(asBob+diagnose, 5, "use sudo", "!unhealthy")
+	m.Run("chmod 600 " + manifest)
+	m.expect(asBob+diagnose, 5, "use sudo", "!unhealthy")
+	m.expect(asBob+"etcd-monitor ctl --local get a", 1, "use sudo")
+	m.stop()
+	m.expect(asBob+diagnose, 5, "use sudo", manifest)
+}
