@@ -147,7 +147,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	}
 	bar.clear()
 	if err != nil && ctx.Err() == nil {
-		if hint := cli.LocalHint(ctx, file); hint != "" {
+		if hint := cli.LocalHint(ctx, file, false); hint != "" {
 			err = fmt.Errorf("%w. %s", err, strings.TrimSuffix(hint, "."))
 		}
 	}

@@ -80,7 +80,7 @@ func newSite(t *testing.T, etcd string) *site {
 		os.WriteFile(filepath.Join(bin, "systemctl"), []byte(systemctl), 0o700),
 		os.Symlink(self, filepath.Join(bin, "etcd-monitor")), os.Symlink(self, filepath.Join(bin, "etcdutl")),
 	))
-	s.env = append(os.Environ(), "RUN_AS_PROGRAM=1", "ETCD="+etcd, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	s.env = append(os.Environ(), "RUN_AS_PROGRAM=1", "ETCD_MONITOR_PLATFORM=systemd", "ETCD="+etcd, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	var peers [3]string
 	var members []string
 	for i := range peers {

@@ -111,8 +111,8 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 const (
 	// lastRound has the five seconds that it can take to confirm a lost quorum.
 	lastRound = 9 * time.Second
-	// onlyStoppedMembers is for when nobody is there to ask. A program that has their port may never answer.
-	onlyStoppedMembers = 300 * time.Millisecond
+	// quickRound is for a member that does not run. A program that has its port, or a peer, may never answer.
+	quickRound = 400 * time.Millisecond
 )
 
 // observe watches the clusters for the duration. If nothing runs on this host, one round of requests is enough.
@@ -123,9 +123,9 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 		return r.reports(ctx, r.monitor.Views(last))
 	}
 
-	idle, limit := r.hosts != nil && !f.hash, onlyStoppedMembers
+	idle, limit := r.hosts != nil && !f.hash, quickRound
 	for _, c := range r.monitor.Configs() {
-		if idle = idle && r.hosts[c.Name].nothingRuns(); len(c.Endpoints) > 1 {
+		if idle = idle && r.hosts[c.Name].nothingRuns(); idle && len(c.Endpoints) > 1 && r.hosts[c.Name].needsThePeers() {
 			limit = lastRound
 		}
 	}
@@ -268,8 +268,9 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 				in.Logs = h.logs
 			}
 			if h.found {
-				in.Ctl = cmp.Or(h.ctl, in.Config.Ctl())
+				in.Ctl = in.Config.Ctl()
 			}
+			in.Ctl = cmp.Or(h.ctl, in.Ctl)
 		}
 
 		in.Now = time.Now()

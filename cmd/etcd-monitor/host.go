@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -25,7 +24,7 @@ type onHost struct {
 	*host.Host
 
 	found bool   // the way to the cluster is that of a member here, and not the default
-	ctl   string // how a command of ctl reaches the cluster; "" if it is not by --local
+	ctl   string // how a command of ctl reaches the cluster; "" if by its flags
 	logs  check.Logs
 	read  []*host.Member // whose logs these are
 }
@@ -40,14 +39,14 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 
 	// Scripts rely on what our releases said about the default endpoint.
 	hosts, there := here.Clusters(), here.MemberAt(host.DefaultSocket)
-	plain := there != nil && strings.HasPrefix(there.Connection.Endpoint, "http:")
-	if plain && !base.TLS.Enabled || cli.DefaultAnswers(ctx, base.TLS.Enabled) {
+	if defaultAnswers(ctx, there, base.TLS.Enabled) {
 		only := here.Running(there)
 		only.NoEtcd, only.Denied = "", nil
+		ctl := s.ctl(base)
 		if there != nil && base.Site.Name == "" {
 			base.Site = there.Site
 		}
-		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: {Host: only}}
+		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: {Host: only, ctl: ctl}}
 	}
 	if len(hosts) == 0 {
 		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
@@ -64,7 +63,56 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		}
 		byName[c.Name] = h
 	}
-	return file.WithClusters(clusters), byName
+	return withStoppedPeers(ctx, file.WithClusters(clusters), byName), byName
+}
+
+// withStoppedPeers adds the endpoints of the other members at which nothing listens. From anywhere else, an address
+// that we have only discovered may be of another network, and proves nothing. From the host of a member, it does.
+func withStoppedPeers(ctx context.Context, file *config.File, hosts map[string]*onHost) *config.File {
+	clusters := file.Clusters()
+	trusted := func(c config.Cluster) bool {
+		h := hosts[c.Name]
+		return !h.nothingRuns() && !h.Members[0].Foreign && !h.Members[0].InContainer
+	}
+	if !slices.ContainsFunc(clusters, trusted) {
+		return file
+	}
+
+	monitor, err := startFleet(file, "", time.Minute, hosts)
+	if err != nil {
+		return file // The caller gets the same error.
+	}
+	defer monitor.Stop()
+	monitor.AwaitTurns(ctx)
+
+	// The first round finds the members, and the second asks them.
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	for _, v := range slices.Concat(monitor.Views(ctx), monitor.Views(ctx)) {
+		c := &clusters[slices.IndexFunc(clusters, func(c config.Cluster) bool { return c.Name == v.Verdict.Cluster })]
+		for _, f := range v.Verdict.Failed {
+			silent := f.Failure.Reason == cluster.ReasonRefused || f.Failure.Reason == cluster.ReasonUnreachable
+			if m := memberLabelled(&v.Verdict, f.Member); trusted(*c) && silent && m != nil && !m.Up.OK && !slices.Contains(c.Endpoints, f.Endpoint) {
+				c.Endpoints = append(c.Endpoints, f.Endpoint)
+			}
+		}
+	}
+	return file.WithClusters(clusters)
+}
+
+func memberLabelled(v *cluster.Verdict, label string) *cluster.Member {
+	if i := slices.IndexFunc(v.Members, func(m cluster.Member) bool { return m.Label == label }); i >= 0 {
+		return &v.Members[i]
+	}
+	return nil
+}
+
+// defaultAnswers asks only if the settings of the member there leave a doubt. One with TLS would log the attempt.
+func defaultAnswers(ctx context.Context, there *host.Member, encrypted bool) bool {
+	if there == nil || there.InUse().Partial || there.Process.FileChanged {
+		return cli.DefaultAnswers(ctx, encrypted)
+	}
+	return encrypted || there.ServesPlainly(host.DefaultSocket)
 }
 
 // nothingRuns reports whether there is no point in watching, because the host has no member that could answer.
@@ -75,14 +123,21 @@ func (h *onHost) nothingRuns() bool {
 	return !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil })
 }
 
+// needsThePeers reports whether it is worth waiting for the other members: if the cause is not certain yet, or if
+// its steps depend on whether they have a quorum.
+func (h *onHost) needsThePeers() bool {
+	return slices.ContainsFunc(h.Members, func(m *host.Member) bool {
+		cause := check.StopsOnHost(h.Host, m, time.Now())
+		return cause == "" || cause.Has(check.LosesData)
+	})
+}
+
 // searchFurther reads the logs of the members that do not serve. If one does not run, and neither its files nor
 // its log show why, it searches all of its data.
 func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
 	for i, m := range h.Members {
-		serves := func(live cluster.Member) bool {
-			return live.Label == m.Name() && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up))
-		}
-		if slices.ContainsFunc(v.Members, serves) || slices.Contains(h.read, m) {
+		live := memberLabelled(v, m.Name())
+		if live != nil && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up)) || slices.Contains(h.read, m) {
 			continue
 		}
 
@@ -95,7 +150,7 @@ func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
 		h.logs = h.logs.WithOwn(report.Evidence, m.Name())
 		m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 
-		if m.Process == nil && !check.StopsOnHost(h.Host, m, time.Now()) && !h.logs.ShowWhyItStopped(m.Name()) {
+		if m.Process == nil && check.StopsOnHost(h.Host, m, time.Now()) == "" && !h.logs.ShowWhyItStopped(m.Name()) {
 			if err := local.Scan(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}

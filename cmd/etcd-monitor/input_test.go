@@ -207,7 +207,8 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 			t.Errorf("%s differs without any flag, so every flag would seem to have an effect", v.name)
 		}
 		for _, f := range flags {
-			if (cli.NoEffect{Flags: readDirectly[v.name]}).Covers(f.Name) {
+			// What --local finds depends on the machine, so package hosttest tries it on one of its own.
+			if (cli.NoEffect{Flags: readDirectly[v.name]}).Covers(f.Name) || v.name == "render config" || f.Name == "local" && second != "disk" && second != "compare" {
 				continue
 			}
 			flag := sampleOf(f)

@@ -123,7 +123,10 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *slog.L
 	for _, addr := range a.Addrs() {
 		log.Info("listening", "address", addr.String())
 	}
-	if hint := cli.LocalHint(ctx, c.File); hint != "" {
+	if f.settings.found != "" {
+		log.Info("using the etcd on this host", "found", f.settings.found)
+	}
+	if hint := cli.LocalHint(ctx, c.File, false); hint != "" {
 		log.Warn("the default endpoint does not answer", "hint", hint)
 	}
 

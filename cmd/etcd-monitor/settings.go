@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -25,7 +26,8 @@ type settings struct {
 	collectors func() map[string]bool
 	// offline says that the command needs no etcd, so a wrong variable for one must not stop it.
 	offline bool
-	local   bool // the clusters are those of this host
+	local   bool   // the clusters are those of this host
+	found   string // what --local has found
 }
 
 // labelKeys are the keys that say how a site labels series and alerts.
@@ -71,7 +73,7 @@ func (s *settings) load(ctx context.Context, with cli.Loader) (*config.File, []c
 
 	file, warnings, err := cli.LoadConfig(ctx, with, s.file, o)
 	if err == nil && s.local {
-		file, err = cli.Local(ctx, file)
+		file, s.found, err = cli.Local(ctx, file)
 	}
 	return file, warnings, err
 }
@@ -110,6 +112,9 @@ func (s *settings) use(ctx context.Context, stderr io.Writer, sections ...string
 	file, _, err := s.load(ctx, config.Load)
 	if err != nil {
 		return nil, asUsageError(err)
+	}
+	if s.found != "" {
+		fmt.Fprintln(stderr, "etcd-monitor: "+s.found)
 	}
 	s.WarnOfKeys(stderr, file, sections...)
 	return file, nil

@@ -3,11 +3,13 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose/top"
@@ -31,6 +33,11 @@ func addTop(a *kingpin.Application) verb {
 		for _, h := range hosts {
 			if len(h.Members) == 0 && h.nothingRuns() {
 				return cli.ExitError(exitHealthUnknown, cli.NoMember(h.Host))
+			}
+		}
+		for _, c := range file.Clusters() {
+			if h := hosts[c.Name]; h != nil && h.found {
+				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.Printable(c)))
 			}
 		}
 

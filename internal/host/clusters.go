@@ -99,6 +99,14 @@ func (h *Host) MemberAt(socket netip.AddrPort) *Member {
 	return nil
 }
 
+// ServesPlainly reports whether the member listens at an address without TLS.
+func (m *Member) ServesPlainly(socket netip.AddrPort) bool {
+	return slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), func(u URL) bool {
+		its, ok := u.Socket()
+		return ok && !u.TLS() && Overlap(its, socket)
+	})
+}
+
 // together reports whether two members are of one cluster, by what they were first started with.
 func together(a, b *Member) bool {
 	lists := func(a, b *Member) bool {
@@ -143,10 +151,14 @@ func (h *Host) reach(c config.Cluster) config.Cluster {
 			lead = m
 		}
 	}
-	if lead.Process == nil {
-		endpoints = withNew(endpoints, lead.peers()...)
+	if peers := lead.peers(); lead.Process == nil && len(peers) > 0 {
+		// The others know it by what it advertises. If nothing answers there, it is down, and not just out of reach.
+		endpoints = withNew(nil, slices.Concat(Texts(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 
+	if lead.Foreign { // The user's login is not meant for it.
+		c.Auth, c.TLS = config.Auth{}, config.TLS{}
+	}
 	if len(endpoints) > 0 {
 		c.Endpoints = endpoints
 	}
@@ -174,6 +186,9 @@ func (h *Host) Summary(c config.Cluster) string {
 	using := strings.Join(c.Endpoints, ",")
 	if c.TLS.CertFile != "" {
 		using += " with " + c.TLS.CertFile
+	}
+	if len(found) == 0 && len(h.Others) > 0 {
+		return "Using " + using + "."
 	}
 	if len(found) == 0 {
 		return "No member was found on this host; using " + using + "."

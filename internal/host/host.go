@@ -64,6 +64,9 @@ type Member struct {
 	State string
 	// Prepared says that something runs before etcd, which may create files and change their owners.
 	Prepared bool
+	// Generated says that its platform works out the settings anew at each start. Outdated says that what it
+	// takes them from has changed since the last.
+	Generated, Outdated bool
 
 	// Foreign marks a process of another user that no trusted file describes. Nothing that it says may
 	// lead to a command, to another host, or to a file that its user cannot read.
@@ -217,6 +220,10 @@ func (m *Member) Describe() string {
 	}
 	return text + ")"
 }
+
+// Quotable reports whether its settings may appear in a report. Those of containers and of other users are
+// not the administrator's words.
+func (m *Member) Quotable() bool { return !m.Foreign && !m.InContainer || m.Settings.Plain() }
 
 // Paths returns its files and its data directory.
 func (m *Member) Paths() (all []Path) {

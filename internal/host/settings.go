@@ -1,6 +1,7 @@
 package host
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,7 +59,7 @@ func (s Setting) String() string { return s.Written + " (" + s.Origin.String() +
 
 // Quoted returns the value for a message, unless it may be a secret.
 func (s Setting) Quoted() string {
-	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Form == Operand {
+	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
 		return "its value"
 	}
 	return config.Quote(s.Value)
@@ -82,6 +83,8 @@ func NewSettings(args, environment []Word) Settings {
 		if name, ok := strings.CutPrefix(variable, "ETCD_"); ok {
 			if name == strings.ToUpper(name) {
 				name = strings.ToLower(name)
+			} else {
+				name = strings.ToUpper(name) // No flag has that name, and etcd ignores it.
 			}
 			s.All = slices.DeleteFunc(s.All, func(earlier Setting) bool { return earlier.Written == variable })
 			s.All = append(s.All, Setting{
@@ -194,4 +197,12 @@ func (s Settings) Value(name string) string {
 func (s Settings) On(name string) bool {
 	on, _ := strconv.ParseBool(s.Value(name)) // What cannot be parsed is reported on its own.
 	return on
+}
+
+var plainText = regexp.MustCompile(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
+
+// Plain reports whether the settings are only names, paths, numbers and addresses, in which nobody can hide a
+// sentence or a command for the reader of a report.
+func (s Settings) Plain() bool {
+	return !slices.ContainsFunc(s.All, func(given Setting) bool { return !plainText.MatchString(given.Written + given.Value) })
 }

@@ -138,7 +138,15 @@ func (s Site) fill(commands []string, otherPods ...string) []string {
 
 // replace fills in all names in one pass, so that a path with braces stays what it is.
 func (s Site) replace(commands []string, more ...string) (filled []string) {
-	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{db}", quoted(path.Dir(s.Data())))...)
+	// k3s and RKE2 have the data of etcd within their own. Any other path must not lead to moving what is above it.
+	usual := strings.TrimSuffix(s.Name.row().DataDir, inRancher)
+	root, ok := strings.CutSuffix(s.Data(), inRancher)
+	rootFlag := " --data-dir=" + quoted(root)
+	if !ok || root == usual {
+		root, rootFlag = usual, ""
+	}
+
+	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{db}", quoted(root+"/server/db"), "{root}", rootFlag)...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}

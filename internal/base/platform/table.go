@@ -159,20 +159,22 @@ func underSystemd(p Platform) Platform {
 	return p
 }
 
+const inRancher = "/server/db/etcd"
+
 // rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
 func rancher(own Platform) Platform {
 	name := string(own.Name)
 	p := underSystemd(own)
 	p.Log, p.Stop = own.Log, own.Stop
-	p.DataDir, p.sign = "/var/lib/rancher/"+name+"/server/db/etcd", regexp.MustCompile(`^/var/lib/rancher/`+name+`/`)
+	p.DataDir, p.sign = "/var/lib/rancher/"+name+inRancher, regexp.MustCompile(`^/var/lib/rancher/`+name+`/`)
 	p.Configure = "Flags are in /etc/rancher/" + name + `/config.yaml, as in etcd-arg: ["quota-backend-bytes=8589934592"].`
 
-	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate", "systemctl start {unit}"}
+	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 
 	reset := func(text, flags string) display.Step {
 		commands := append([]string{"# On every server:"}, p.Stop...)
 		return display.Do(text, append(commands,
-			"# On one, whose configuration must not have the key server:", strings.TrimSpace(name+" server --cluster-reset "+flags), "systemctl start {unit}",
+			"# On one, whose configuration must not have the key server:", strings.TrimSpace(name+" server{root} --cluster-reset "+flags), "systemctl start {unit}",
 			"# On the others:", `mv {db} "$(mktemp -d {db}.old.XXXX)"`, "systemctl start {unit}")...)
 	}
 

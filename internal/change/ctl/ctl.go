@@ -42,16 +42,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
-
-	code := t.run(ctx, args, stdout, stderr)
-	if code != cli.ExitOK && ctx.Err() == nil && t.usedDefault {
-		if file, err := t.config(ctx); err == nil {
-			if hint := cli.LocalHint(ctx, file); hint != "" {
-				fmt.Fprint(stderr, comment("etcd-monitor: "+hint))
-			}
-		}
-	}
-	return code
+	return t.run(ctx, args, stdout, stderr)
 }
 
 // run runs one of our commands, or passes the command on to etcdctl.

@@ -54,8 +54,13 @@ func RunAsEtcdctl() {
 // runInEtcdctl runs a command with etcdctl.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags, environ := flagsIn(args), os.Environ()
-	t.usedDefault = !slices.Contains(flags, "endpoints") && os.Getenv(variableOf("endpoints"))+os.Getenv(variableOf("discovery-srv")) == ""
 	if t.unconfigured(environ) {
+		given := func(names ...string) bool {
+			return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableOf(name)) != "" })
+		}
+		if connects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
+			t.hintAtLocal(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
+		}
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
 
@@ -78,6 +83,12 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		fmt.Fprintln(stderr, "etcd-monitor: etcdctl does not support tls.server_name: the certificate must be valid for the endpoint's host")
 	}
 	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
+}
+
+// connects reports whether a command line of etcdctl has a command that needs etcd.
+func connects(args []string) bool {
+	_, words := splitFlags(args)
+	return len(words) > 1 && !slices.Contains([]string{"help", "completion", "version", "options"}, words[0])
 }
 
 // keepPrefix makes make-mirror write the keys under the prefix that they have at the source,

@@ -80,15 +80,20 @@ func stepsAt(site platform.Site, steps []ops.ManualStep) (placed []display.Step)
 
 // restoreAt returns the steps of a restore, which are the platform's own if it has any.
 func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
-	own, ok := site.Restore(r.File)
-	switch {
+	file, err := filepath.Abs(r.File) // k3s changes its directory before it opens the file.
+	if err != nil {
+		return nil, err
+	}
+
+	switch own, ok := site.Restore(file); {
 	case !ok:
 		steps, err := r.Steps()
 		return stepsAt(site, steps), err
 	case r.Unpack != "":
 		return []display.Step{display.Do("Unpack the backup.", r.Unpack), own}, nil
+	default:
+		return []display.Step{own}, nil
 	}
-	return []display.Step{own}, nil
 }
 
 // formatSteps returns the steps so that a shell ignores whatever is not a command.

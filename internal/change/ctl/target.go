@@ -49,7 +49,7 @@ type target struct {
 	quota int64  // --db-quota-bytes; 0 if it was not set
 
 	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
-	usedDefault     bool // the command has connected, and no flag or variable of etcdctl has said where to
+	hinted          bool // at --local
 
 	stderr       io.Writer       // for warnings; nil for none
 	stdin        io.Reader       // nil if the command must not read it
@@ -114,7 +114,10 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 	case len(t.endpoints) > 0 || t.domain != "" || t.hasOwnEndpoints:
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
-		t.loaded, err = cli.Local(ctx, t.loaded)
+		var found string
+		if t.loaded, found, err = cli.Local(ctx, t.loaded); err == nil && t.stderr != nil {
+			fmt.Fprint(t.stderr, comment("etcd-monitor: "+found))
+		}
 	}
 	return t.loaded, err
 }
@@ -184,12 +187,28 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	t.usedDefault = len(t.endpoints) == 0 && t.domain == ""
+	if len(t.endpoints) == 0 && t.domain == "" {
+		t.hintAtLocal(ctx, c.TLS.Enabled)
+	}
 	c, err = cli.WithEndpoints(ctx, c)
 	if err == nil && t.stderr != nil {
 		t.Warn(t.stderr, t.noEffectOn(c)...)
 	}
 	return c, err
+}
+
+// hintAtLocal names --local before a command waits for a default endpoint that does not answer.
+func (t *target) hintAtLocal(ctx context.Context, encrypted bool) {
+	if t.stderr == nil || t.batchCluster != nil || t.hinted {
+		return
+	}
+
+	t.hinted = true
+	if file, err := t.config(ctx); err == nil { // The command reports that itself, if it needs the configuration.
+		if hint := cli.LocalHint(ctx, file, encrypted); hint != "" {
+			fmt.Fprint(t.stderr, comment("etcd-monitor: "+hint))
+		}
+	}
 }
 
 // settings returns the cluster after applying the flags. They mean the same as in etcdctl.

@@ -45,7 +45,8 @@ func (p *planner) addSteps() {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
 	if own, ok := p.Site.Recover(); ok && p.Restore == nil {
-		own.Text = fmt.Sprintf("Go on from the data of %s, in %v. %s", p.chosen.Member, p.chosen, own.Text)
+		own.Text = fmt.Sprintf("Go on from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
+			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = append(p.SiteSteps[:warnings], own)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -56,12 +59,15 @@ type rancher struct {
 	unit    *unit // nil if there is none
 	dataDir string
 	options map[string]string
+
+	etcdArgs map[string]host.Origin
+	changed  time.Time // when one of its files last did
 }
 
 // rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
 func (m *machine) rancherOf(name platform.Name) rancher {
 	u, s := m.unitOf(string(name), "server")
-	r := rancher{unit: u, options: map[string]string{}}
+	r := rancher{unit: u, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
 
 	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")
 	for _, file := range append([]string{config}, glob(config+".d/*.y*ml")...) {
@@ -69,9 +75,7 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 		if top, err := host.ParseYAML(file, []byte(text)); ok && err != nil {
 			m.note("%v.", err)
 		} else if ok && m.trusts(host.User{}, file) {
-			for key, value := range host.Pairs(top) {
-				r.options[key.Value] = value.Value
-			}
+			r.read(file, top)
 		}
 	}
 
@@ -83,8 +87,29 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 	return r
 }
 
-func (r rancher) clientPairs() []pair {
-	return []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
+func (r *rancher) read(file string, top *yaml.Node) {
+	if info, err := os.Stat(file); err == nil && info.ModTime().After(r.changed) {
+		r.changed = info.ModTime()
+	}
+
+	for key, value := range host.Pairs(top) {
+		if r.options[key.Value] = value.Value; strings.TrimSuffix(key.Value, "+") != "etcd-arg" {
+			continue
+		}
+		for _, arg := range append([]*yaml.Node{value}, value.Content...) {
+			name, _, _ := strings.Cut(strings.TrimLeft(arg.Value, "-"), "=")
+			r.etcdArgs[name] = host.Origin{File: file, Line: arg.Line}
+		}
+	}
+}
+
+// manage marks a member as one whose configuration file and certificates the server writes at each start.
+func (r *rancher) manage(c *candidate) {
+	c.clientPairs = []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
+	c.Generated, c.Prepared, c.written = true, true, r.etcdArgs
+	if info, err := os.Stat(r.dataDir + "/server/db/etcd/config"); err == nil {
+		c.Outdated = r.changed.After(info.ModTime())
+	}
 }
 
 // findRancher adds the member of k3s, which runs within its server, or that of RKE2 if its static pod is gone.
@@ -112,7 +137,8 @@ func (m *machine) findRancher(name platform.Name) {
 		return
 	}
 
-	c := &candidate{clientPairs: r.clientPairs(), generated: true}
+	c := &candidate{}
+	r.manage(c)
 	c.Definition, c.Site, c.Wanted, c.User = config, site, r.unit == nil || r.unit.enabled, cluster.Known(host.User{Name: "root"})
 	if r.unit != nil {
 		c.Site.Unit = r.unit.name
@@ -128,9 +154,9 @@ func (m *machine) findRancher(name platform.Name) {
 		c.Definition = db + "/etcd"
 		c.Settings = fixed(site, "--data-dir="+db+"/etcd", "--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 			"--trusted-ca-file="+tls+"server-ca.crt", "--cert-file="+tls+"server-client.crt", "--key-file="+tls+"server-client.key")
-		c.Settings.Partial, c.Prepared = true, true
+		c.Settings.Partial = true
 	}
-	if p := m.server("server", "k3s", "k3s-server"); p != nil && name == platform.K3s {
+	if p := m.k3sServer(); p != nil && name == platform.K3s {
 		c.run(p, c.Settings)
 	}
 	m.found = append(m.found, c)
@@ -159,7 +185,8 @@ func (m *machine) findK0s() {
 		return
 	}
 
-	c := &candidate{program: dir + "/bin/etcd", generated: true}
+	c := &candidate{program: dir + "/bin/etcd"}
+	c.Generated = true
 	c.clientPairs = []pair{{cert: dir + "/pki/apiserver-etcd-client.crt", key: dir + "/pki/apiserver-etcd-client.key"}}
 	c.Definition, c.Site, c.Wanted, c.Prepared = dir+"/etcd", platform.Site{Name: platform.K0s, Unit: "k0scontroller"}, u == nil || u.enabled, true
 	if u != nil {

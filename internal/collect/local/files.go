@@ -95,8 +95,10 @@ func (a accounts) otherWriter(path string, user host.User) string {
 	for len(rest) > 0 && links < maxLinks {
 		at, rest = filepath.Join(at, rest[0]), rest[1:]
 		info, err := os.Lstat(at)
-		if err != nil {
-			return "" // What is missing is not read.
+		if errors.Is(err, fs.ErrPermission) {
+			return "" // It has not been read either.
+		} else if err != nil {
+			return at + " has vanished" // and with it, who had written it
 		}
 
 		uid, gid, _ := ownerOf(info)

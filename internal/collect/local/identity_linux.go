@@ -22,6 +22,13 @@ func asUser(user host.User, root, dir string, do func()) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread() // Without an unlock, no other goroutine ever gets this thread.
+		if unix.Gettid() == os.Getpid() {
+			// The first thread never ends, and /proc/self shows what it is. While we hold it, the next try gets another.
+			defer runtime.UnlockOSThread()
+			done <- asUser(user, root, dir, do)
+			return
+		}
+
 		err := become(user, root, dir)
 		if err == nil {
 			do()

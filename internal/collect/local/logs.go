@@ -84,12 +84,15 @@ func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Exc
 	return excerpts, errors.Join(err, failure)
 }
 
-var k0sLine = regexp.MustCompile(`(?m)time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
+var k0sLine = regexp.MustCompile(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
 
 // withoutK0s takes etcd's lines out of those in which k0s quotes them.
 func withoutK0s(text []byte) []byte {
 	unquote := strings.NewReplacer(`\\`, `\`, `\"`, `"`)
-	return k0sLine.ReplaceAllFunc(text, func(line []byte) []byte { return []byte(unquote.Replace(string(k0sLine.FindSubmatch(line)[1]))) })
+	return k0sLine.ReplaceAllFunc(text, func(line []byte) []byte {
+		parts := k0sLine.FindSubmatch(line)
+		return []byte("etcd" + string(parts[1]) + unquote.Replace(string(parts[2])))
+	})
 }
 
 // tail returns the last whole lines of a file.

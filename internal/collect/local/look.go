@@ -53,8 +53,8 @@ type candidate struct {
 	// clientPairs are the client certificates that its platform has for this purpose.
 	clientPairs []pair
 	process     *process
-	// generated says that its platform works out the settings anew at each start.
-	generated bool
+	// written has the places from which its platform takes the keys of a file that it generates.
+	written map[string]host.Origin
 }
 
 // Look returns what this machine has of etcd.
@@ -132,7 +132,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 			copied := *c.Process
 			c.Process = &copied
 		}
-		if c.process != nil && c.generated { // We do not see what would differ.
+		if c.process != nil && c.Generated { // We do not see what would differ.
 			c.Settings = c.Process.Settings
 		}
 

@@ -31,12 +31,7 @@ func (m *machine) readNetwork() {
 		m.AnyAddress = m.AnyAddress || strings.TrimSpace(string(allowed)) == "1"
 	}
 
-	// Only the descriptors of a process show that it holds a socket. A node has a million of those, so
-	// they are read for etcd, and for others only if a port matters (nameHolders).
 	m.sockets = listening("/proc/self")
-	for _, p := range m.processes {
-		m.own(p)
-	}
 }
 
 // listening returns the TCP sockets that listen in the network of a process, by the name of their descriptors.
@@ -83,8 +78,15 @@ func (m *machine) own(p *process) {
 	}
 }
 
-// nameHolders finds the programs that listen where a member wants to.
+// nameHolders finds the programs that listen where a member wants to. Only the descriptors of a process show
+// that it holds a socket, and a node has a million of those. So members come first, and others only if needed.
 func (m *machine) nameHolders() {
+	for _, c := range m.found {
+		if c.process != nil {
+			m.own(c.process)
+		}
+	}
+
 	unnamed := func(l *host.Listener) bool {
 		return l.PID == 0 && slices.ContainsFunc(m.Members, func(member *host.Member) bool { return member.Wants(l.Address) })
 	}

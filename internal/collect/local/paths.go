@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -126,7 +127,7 @@ func (m *machine) readConfigFiles(c *candidate) {
 		return
 	}
 
-	if file, ok := m.addKeys(c, &c.Process.Settings); ok && !c.generated {
+	if file, ok := m.addKeys(c, &c.Process.Settings); ok && !c.Generated {
 		info, err := os.Stat(file.OnHost)
 		c.Process.FileChanged = err != nil || info.ModTime().Sub(c.Process.Started) > clockSlack && !c.Process.Started.IsZero()
 	}
@@ -147,6 +148,9 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bo
 	keys, err := host.Keys(setting.Value, text)
 	if err != nil {
 		file.Invalid = err.Error()
+	}
+	for i, key := range keys {
+		keys[i].Origin = cmp.Or(c.written[key.Name], key.Origin)
 	}
 
 	*s = host.Settings{All: append(s.All[:len(s.All):len(s.All)], keys...), Partial: text == nil || err != nil}

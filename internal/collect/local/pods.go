@@ -44,7 +44,7 @@ func (m *machine) findStaticPods() {
 		m.unread(dir, err)
 
 		// The usual name comes first, and with it the manifest that people take for the only one.
-		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(len(a.Name()), len(b.Name())) })
+		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(unusual(a.Name()), unusual(b.Name())) })
 		byPod := map[string]*candidate{}
 		for _, entry := range entries {
 			if strings.HasPrefix(entry.Name(), ".") || entry.IsDir() {
@@ -56,11 +56,26 @@ func (m *machine) findStaticPods() {
 			case byPod[pod] != nil:
 				byPod[pod].Twins = append(byPod[pod].Twins, c.Definition)
 			case pod == "" && len(byPod) > 0: // A broken copy, which the kubelet passes over.
+			case byPod[""] != nil: // The broken one was the copy, or the kubelet runs this one in its place.
+				c.Flaws = append(c.Flaws, host.Flaw{Text: byPod[""].Flaws[0].Text, Mend: "Correct that file, or move it out of the kubelet's directory."})
+				m.found = slices.DeleteFunc(m.found, func(broken *candidate) bool { return broken == byPod[""] })
+				delete(byPod, "")
+				fallthrough
 			default:
 				byPod[pod], m.found = c, append(m.found, c)
 			}
 		}
 	}
+}
+
+func unusual(manifest string) int {
+	switch {
+	case manifest == "etcd.yaml", manifest == "etcd-pod.yaml":
+		return 0
+	case filepath.Ext(manifest) == ".yaml":
+		return 1
+	}
+	return 2
 }
 
 var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:\s*"?etcd\b`)
@@ -109,7 +124,8 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 func (m *machine) placePod(c *candidate, namespace string) {
 	switch rke2 := m.rancherOf(platform.RKE2); {
 	case strings.HasPrefix(c.Definition, rke2.dataDir+"/"):
-		c.Site, c.clientPairs = platform.Site{Name: platform.RKE2}, rke2.clientPairs()
+		c.Site = platform.Site{Name: platform.RKE2}
+		rke2.manage(c)
 	case namespace == "openshift-etcd":
 		c.Site.Name = platform.OpenShift
 	}

@@ -2,9 +2,9 @@ package local
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -49,7 +49,7 @@ func allProcesses() (all []*process) {
 func readProcesses(a accounts) (found []*process) {
 	for _, p := range allProcesses() {
 		p.name = strings.TrimSpace(p.text("comm"))
-		if !etcdProgram.MatchString(p.name) && !slices.Contains([]string{"k3s-server", "k3s", "k0s"}, p.name) {
+		if !etcdProgram.MatchString(p.name) && p.name != "k3s-server" && p.name != "k3s" {
 			continue
 		}
 
@@ -96,6 +96,17 @@ func (p *process) shares(namespace string) bool {
 	ours, _ := os.Readlink("/proc/self/ns/" + namespace)
 	its, err := os.Readlink(p.path("ns/" + namespace))
 	return err != nil || its == ours
+}
+
+// systemUnit matches the control group of a service of the system. Users can make one of any name below their own.
+var systemUnit = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
+
+// unit returns the service in which the process runs; "" if there is none.
+func (p *process) unit() string {
+	if match := systemUnit.FindStringSubmatch(p.text("cgroup")); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // started follows proc(5): the 22nd field of stat has the ticks since the boot, of which a second has 100.
@@ -149,10 +160,17 @@ func (m *machine) findProcesses() {
 		}
 	}
 
+	m.findBehindScripts(members)
+
 	// Ours and root's come first, so that strangers cannot crowd them out.
 	slices.SortStableFunc(members, func(a, b *process) int { return cmp.Compare(min(a.user.ID, 1), min(b.user.ID, 1)) })
 	strangers := 0
 	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.taken }) {
+		if _, err := os.Readlink(p.path("ns/mnt")); errors.Is(err, fs.ErrPermission) { // Its paths may be those of a container.
+			m.unread(p.path("root"), err)
+			continue
+		}
+
 		c := bareProcess(p)
 		if c.confined() {
 			if strangers++; strangers > maxStrangers {
@@ -175,9 +193,8 @@ const (
 
 func (c *candidate) likeness(p *process) int {
 	user, known := c.User.Get()
-	inUnit := c.Site.Unit != "" && strings.Contains(p.text("cgroup"), "/system.slice/"+c.Site.Unit+".service\n")
 	switch {
-	case inUnit: // Only root can put a process there.
+	case c.Site.Unit != "" && p.unit() == c.Site.Unit && (!known || user.ID == p.user.ID || user.ID == 0):
 		return inItsUnit
 	case !known || user.ID != p.user.ID || p.shares("net") == c.OwnNetwork:
 		return notItsProcess
@@ -221,12 +238,11 @@ func bareProcess(p *process) *candidate {
 	return c
 }
 
-// server returns root's process of a distribution that has one of these names; nil if there is none.
-func (m *machine) server(command string, names ...string) *process {
+// k3sServer returns the process within which k3s runs etcd; nil if there is none.
+func (m *machine) k3sServer() *process {
 	for _, p := range m.processes {
-		words := strings.Fields(strings.Join(p.args, " ")) // k3s writes its command as one argument.
-		runs := slices.Contains(words, command) || path.Base(words[0]) == names[0]+"-"+command
-		if slices.Contains(names, p.name) && runs && p.user.ID == 0 && p.shares("net") && p.genuine() {
+		serves := slices.Contains(strings.Fields(strings.Join(p.args, " ")), "server") // k3s writes its command as one argument.
+		if strings.HasPrefix(p.name, "k3s") && serves && p.user.ID == 0 && p.shares("net") && p.genuine() {
 			return p
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -76,11 +77,39 @@ func (m *machine) findInUnit(u *unit) {
 		return
 	}
 	s := m.serviceOf(u)
-	program, settings, ok := etcdIn(s.command, s.environment)
-	if !ok {
-		return
+	if program, settings, ok := etcdIn(s.command, s.environment); ok {
+		m.addUnit(u, s, program, settings)
 	}
+}
 
+// memberUnit matches the names of units that run a member, and not a backup of one.
+var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
+
+// findBehindScripts adds the members of units that start etcd through a script, which we do not read. Such a unit
+// may also start a container, so without a process of its own it counts only if no etcd runs at all.
+func (m *machine) findBehindScripts(running []*process) {
+	for _, u := range m.units {
+		i := slices.IndexFunc(running, func(p *process) bool { return !p.taken && p.unit() == u.name && p.shares("mnt") })
+		found := slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Unit == u.name })
+		if found || i < 0 && (len(running)+len(m.found) > 0 || !memberUnit.MatchString(u.name)) {
+			continue
+		}
+
+		s := m.serviceOf(u)
+		settings := host.NewSettings(nil, s.environment)
+		settings.Partial = true
+		if c := m.addUnit(u, s, "", settings); c != nil {
+			c.Generated, c.Prepared = true, true
+			if i >= 0 && c.likeness(running[i]) == inItsUnit {
+				c.run(running[i], running[i].settings())
+				c.User = cluster.Known(running[i].user)
+			}
+		}
+	}
+}
+
+// addUnit returns the member that it has added; nil if the unit is not believed.
+func (m *machine) addUnit(u *unit, s service, program string, settings host.Settings) *candidate {
 	c := &candidate{program: program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
 	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, settings, s.flaws
 	c.Settings.Partial = c.Settings.Partial || s.partial
@@ -88,7 +117,7 @@ func (m *machine) findInUnit(u *unit) {
 	c.Prepared = len(u.service["ExecStartPre"])+len(u.service["StateDirectory"]) > 0
 	m.findUser(c, u)
 	if !m.trusts(c.User.V, s.files...) {
-		return
+		return nil
 	}
 
 	c.Log.Unit = u.name
@@ -103,6 +132,7 @@ func (m *machine) findInUnit(u *unit) {
 
 	c.checkUnit(u)
 	m.found = append(m.found, c)
+	return c
 }
 
 func platformOfUnit(s service) platform.Name {

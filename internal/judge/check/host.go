@@ -144,6 +144,9 @@ type flaw struct {
 }
 
 func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
+	if in.Outdated && does == stopsStart && id.Check().Subject == Settings {
+		does, format = mayStop, "at its last start, "+format
+	}
 	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), mend: mend})
 }
 
@@ -157,7 +160,7 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 	}
 
 	in.checkDefinition()
-	if in.checkSettings() {
+	if m.Quotable() && in.checkSettings() {
 		in.checkFiles()
 		in.checkWALDir()
 		in.checkAddresses()
@@ -178,9 +181,14 @@ func (in *inspection) endpoint() host.URL {
 	return u
 }
 
-// StopsOnHost reports whether the host leaves no doubt why a member does not run.
-func StopsOnHost(here *host.Host, m *host.Member, now time.Time) bool {
-	return m.Process == nil && slices.ContainsFunc(inspect(here, m, &Evidence{Now: now}).flaws, func(f flaw) bool { return f.effect == stopsStart })
+// StopsOnHost returns what certainly keeps a member of this host from starting; "" if it runs, or if nothing does.
+func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
+	for _, f := range inspect(here, m, &Evidence{Now: now}).flaws {
+		if m.Process == nil && (f.effect == stopsStart || f.effect != mayStop && f.id.Has(Stops)) {
+			return f.id
+		}
+	}
+	return ""
 }
 
 // OnHost returns the verdict with what this host shows, and with the findings of logs.
@@ -203,7 +211,10 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding) Health {
 		}
 	}
 	for _, m := range here.Others {
-		last = append(last, otherMember(here, m, e.Now))
+		// A container is behind the port that it publishes.
+		if m.Process == nil || !m.OwnNetwork || inspect(here, m, e).live == nil {
+			last = append(last, otherMember(here, m, e.Now))
+		}
 	}
 
 	switch {
@@ -245,10 +256,14 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 	case len(denials) > 0:
 		return denied(denials[0])
 	case in.Connection.NoCertificate && rejected:
+		authority := "its authority"
+		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value != "" {
+			authority = file.Value + ", its " + file.String()
+		}
+
 		return &Finding{
 			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
-			Text: fmt.Sprintf("Member %s runs, but no certificate on this host is valid for a client and signed by %s, its %v.",
-				in.label(), in.InUse().Value("trusted-ca-file"), in.InUse().Get("trusted-ca-file")),
+			Text: fmt.Sprintf("Member %s runs, but no certificate on this host is valid for a client and signed by %s.", in.label(), authority),
 		}
 	}
 	return nil
@@ -277,7 +292,7 @@ func (in *inspection) findings(e *Evidence) (certain, rest []Finding) {
 			f.Severity = cluster.Info
 		case stopped && does == stopsNothing, does == mayStop && !stopped:
 		case stopped && does == mayStop:
-			f.Severity = cluster.Critical
+			f.Severity, verb = cluster.Critical, " may be kept from starting:"
 		case stopped:
 			if does == stopsStart || flaw.id.Has(Stops) {
 				f.Severity, verb = cluster.Critical, " cannot start:"

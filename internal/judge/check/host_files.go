@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"net"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -142,17 +144,21 @@ func (in *inspection) refused(r *host.Refusal) string {
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
 
-// grant returns the step that gives the user of etcd these permissions. A directory on the way may have other
-// users, so it keeps its owner.
+// grant returns the step that gives the user of etcd these permissions. What is not etcd's by its path may be
+// in use by other programs, and keeps its owner.
 func (in *inspection) grant(p host.Path, permissions string) []display.Step {
-	user, path := display.ShellQuote(in.User.V.Name), display.ShellQuote(p.OnHost)
-	switch {
-	case p.Refused.Above:
-		return do("Let the user of etcd pass through that directory:", "chmod a+x "+display.ShellQuote(p.Refused.Path))
-	case p.Missing:
+	user, at := display.ShellQuote(in.User.V.Name), display.ShellQuote(p.Refused.Path)
+	switch own := strings.Contains(p.Refused.Path, "etcd"); {
+	case p.Missing && !p.Refused.Above:
 		return do("Give the user of etcd a directory of its own for that file.")
+	case p.Refused.Above && own:
+		return do("Let the user of etcd pass through that directory:", "chgrp "+strconv.Itoa(in.User.V.Group)+" "+at, "chmod g+x "+at)
+	case own:
+		return do("Give that file to the user of etcd:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
+	case p.Refused.Above:
+		permissions = "x"
 	}
-	return do("Give that file to the user of etcd:", "chown "+user+" "+path, "chmod u+"+permissions+" "+path)
+	return do("Use a directory that is only for etcd. Or, if its user may see what is there, allow that:", "setfacl -m u:"+user+":"+permissions+" "+at)
 }
 
 // renewal adds how the platform issues certificates.

@@ -25,7 +25,7 @@ func (in *inspection) checkDefinition() {
 		if f.Fatal {
 			in.add(DefinitionInvalid, stopsStart, mend, "%s", clause)
 		} else {
-			in.add(SettingIgnored, mayStop, mend, "%s", clause)
+			in.add(SettingIgnored, stopsNothing, mend, "%s", clause)
 		}
 	}
 
@@ -38,8 +38,8 @@ func (in *inspection) checkDefinition() {
 // edit returns the step that changes a setting where it is written.
 func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
-	if s.Origin.Line == 0 {
-		text = what + "."
+	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && s.Origin.File == file.Value {
+		text = strings.TrimSuffix(what, ",") + "."
 	}
 	if s.Origin.Line == 0 || in.Site.Name != platform.Systemd && in.Site.Name != platform.Debian {
 		text += " " + in.Site.Configure()
@@ -184,10 +184,10 @@ func (in *inspection) checkIgnored() {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || s.Value == ""):
 		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, mayStop, in.edit(s, "Move it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
+			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
 				"and peer-transport-security, without peer-, and no others do", s)
 		case s.Form != host.Flag && !in.knows(s.Name) && !in.InContainer && (in.Version == "" || in.minor() != ""):
-			in.add(SettingIgnored, mayStop, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",
+			in.add(SettingIgnored, stopsNothing, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",
 				in.etcd(), s, in.hint(s))
 		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value != s.Value):
 			beside = append(beside, s.String())

@@ -18,30 +18,32 @@ import (
 // LocalHelp is the help of the flag --local.
 const LocalHelp = "Use the etcd on this host: find its endpoint, certificates and platform in its unit, manifest or process. This usually needs root."
 
-// Local returns the configuration with the clusters that have a member on this host, for --local.
-func Local(ctx context.Context, file *config.File) (*config.File, error) {
+// Local returns the configuration with the clusters that have a member on this host, for --local, and a line that
+// says what was found.
+func Local(ctx context.Context, file *config.File) (_ *config.File, found string, _ error) {
 	if file.NamesEndpoints() {
-		return nil, UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
+		return nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
 	}
 
 	here := local.Look(ctx)
 	hosts := here.Clusters()
 	if len(hosts) == 0 {
-		return nil, fmt.Errorf("--local: %w", NoMember(here))
+		return nil, "", fmt.Errorf("--local: %w", NoMember(here))
 	}
 
 	clusters := host.Reach(hosts, file.Clusters()[0])
 	for i, h := range hosts {
 		switch m := h.Members[0]; {
 		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
-			return nil, fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
+			return nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
 		case m.Connection.Endpoint == "" && len(m.Data.Stored.V.Members) < 2:
-			return nil, fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
+			return nil, "", fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
-			return nil, fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
+			return nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
+		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]))
 	}
-	return file.WithClusters(clusters), nil
+	return file.WithClusters(clusters), found, nil
 }
 
 // NoMember says why a look at the host has found no member to use.
@@ -56,8 +58,9 @@ func NoMember(here *host.Host) error {
 }
 
 // LocalHint returns a sentence on --local if nothing has named an endpoint, and the default does not answer.
-func LocalHint(ctx context.Context, file *config.File) string {
-	if file.NamesEndpoints() || DefaultAnswers(ctx, file.Clusters()[0].TLS.Enabled) {
+// encrypted says that the caller uses TLS, whatever the configuration says.
+func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
+	if file.NamesEndpoints() || DefaultAnswers(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
 		return ""
 	}
 	return "No etcd answers at " + config.DefaultEndpoint + ", which is the default. To use the etcd on this host, add --local; for another, --endpoints."

@@ -43,10 +43,13 @@ func hostOf(in Input) *Host {
 	unread := slices.Clone(in.Host.Denied)
 	for _, m := range in.Host.Members {
 		h.Members = append(h.Members, hostMemberOf(m))
+		if !m.Quotable() {
+			h.Notes = append(h.Notes, "The settings of "+m.Describe()+" were not checked: they have text that is not safe to show.")
+		}
 		for _, p := range m.Paths() {
 			if p.Denied {
 				unread = append(unread, p.OnHost)
-			} else if p.Unchecked != "" {
+			} else if p.Unchecked != "" && m.Quotable() {
 				h.Notes = append(h.Notes, strings.TrimSpace(p.Name+" was not checked: "+p.Unchecked+"."))
 			}
 		}
@@ -58,7 +61,10 @@ func hostOf(in Input) *Host {
 }
 
 func hostMemberOf(m *host.Member) HostMember {
-	shown := HostMember{Name: m.Name(), Platform: m.Site.Name, Definition: m.Definition, Version: m.Version, DataDir: m.Data.OnHost}
+	shown := HostMember{Name: m.Name(), Platform: m.Site.Name, Definition: m.Definition, Version: m.Version}
+	if m.Quotable() {
+		shown.DataDir = m.Data.OnHost
+	}
 	if m.Process != nil {
 		shown.PID = m.Process.PID
 	}

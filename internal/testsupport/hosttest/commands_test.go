@@ -140,6 +140,11 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 			m.Run(command)
 		}
 	}
+	etcdtest.Eventually(t, time.Minute, "all three work", func() bool { return m.diagnose().Health == "healthy" })
+
+	// From here, a peer at whose address nothing listens is down.
+	m.Run("pkill -KILL -nx elsewhere")
+	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
 }
 
 // joins starts the member when it has been added, and waits until it is promoted.
@@ -152,8 +157,8 @@ func (m *member) joins() {
 	}()
 
 	etcdtest.Eventually(m.t, time.Minute, "it is added", func() bool {
-		said, _ := m.Try("cat /run/replace")
-		return strings.Contains(said, "initial-cluster-state") || strings.Contains(said, "INITIAL_CLUSTER_STATE")
+		list, _ := m.Try(strings.Replace(m.client(), ":2379", ":3379", 1) + "member list")
+		return strings.Contains(list, "unstarted")
 	})
 	m.comesUp()
 	etcdtest.Eventually(m.t, time.Minute, "the replacement ends", func() bool { _, code := m.Try("pgrep -x etcd-monitor"); return code != 0 })

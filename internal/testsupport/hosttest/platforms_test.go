@@ -67,11 +67,18 @@ func TestK3s(t *testing.T) {
 	m.background("ln -s /usr/local/sbin/etcd /run/k3s-server; /run/k3s-server --config-file="+config+" --name server", "2381")
 	m.expect(diagnose, 0, "node-a-1f2e3d4c (k3s", "with /var/lib/k3s/server/tls/etcd/client.crt", "!NOT CHECKED", "!setting_ignored")
 	m.expect("cd /root; etcd-monitor ctl --local snapshot save b.db; etcd-monitor ctl --local snapshot restore b.db", 0,
-		"k3s server --cluster-reset --cluster-reset-restore-path=b.db --etcd-s3=false", "mv /var/lib/k3s/server/db ", "never been run", "!etcdutl")
+		"k3s server --data-dir=/var/lib/k3s --cluster-reset --cluster-reset-restore-path=/root/b.db --etcd-s3=false", "mv /var/lib/k3s/server/db ", "never been run", "!etcdutl snapshot restore b.db")
 
 	m.kill("k3s-server")
 	m.Run("ip address del " + Address + "/32 dev lo")
 	m.expect(diagnose, 4, "does not have the address "+Address, "systemctl start --no-block k3s", "!etcd.service")
+
+	// The generated file still has what the configuration had at the last start.
+	m.Run("ip address add " + Address + "/32 dev lo; echo 'max-wals: many' >>" + config)
+	m.Run("printf 'etcd-arg:\\n- max-wals=many\\n' >/etc/rancher/k3s/config.yaml; touch -d yesterday /etc/rancher/k3s/config.yaml")
+	m.expect(diagnose, 4, "cannot start: max-wals (/etc/rancher/k3s/config.yaml:2)")
+	m.Run("touch -d '1 hour ago' " + config + "; : >/etc/rancher/k3s/config.yaml")
+	m.expect(diagnose, 4, "at its last start", "!cannot start")
 }
 
 func TestRKE2(t *testing.T) {
@@ -95,7 +102,7 @@ func TestRKE2(t *testing.T) {
 	m.expect(diagnose, 0, "(RKE2, ", "tls/etcd/client.crt", "!will not start")
 
 	m.kill("etcd")
-	m.Run("chown root " + dir + "/server/tls/etcd/server-client.key")
+	m.Run("cd " + dir + "/server/tls/etcd; chown root server-client.key; chmod 600 server-client.key")
 	m.expect(diagnose, 4, "may not read "+dir+"/server/tls/etcd/server-client.key", "rke2-server")
 }
 
@@ -130,8 +137,8 @@ func TestMicroK8s(t *testing.T) {
 	m.expect(diagnose, 0, "(MicroK8s, ", "https://127.0.0.1:12379", "!settings_changed")
 
 	m.kill("etcd")
-	m.Run("echo --enable-v2=true >>" + snap + "/7/args/etcd")
-	m.expect(diagnose+" | grep -e enable-v2 -e systemctl", 0, "args/etcd:8", "snap.microk8s.daemon-etcd")
+	m.Run("echo --max-wals=all >>" + snap + "/7/args/etcd")
+	m.expect(diagnose+" | grep -e max-wals -e systemctl", 0, "args/etcd:8", "snap.microk8s.daemon-etcd")
 	m.Run("touch " + snap + "/7/var/lock/no-etcd")
 	m.expect(diagnose, 5, "dqlite")
 }
@@ -197,11 +204,12 @@ func TestFlawsOfDefinitions(t *testing.T) {
 			"sed -i 's,--key-file=.*,--key-file=/root/pki/a.key,' " + manifest: "is in none of the volumes of its pod",
 			"sed -i 's/--name=/--name /' " + manifest:                          "has a space before its value",
 			"sed -i 's/name: etcd-data/name: other/;T;:a;n;ba' " + manifest:    "mounts the volume other",
+			"cp " + manifest + " /etc/kubernetes/manifests/etcd.old":           "mv /etc/kubernetes/manifests/etcd.old /root",
 			"mv " + manifest + " /root":                                        "its manifest is in /root/etcd.yaml",
 		},
 		variables: {
 			"rm /etc/etcd.env": "its file of variables /etc/etcd.env is missing",
-			"echo export ETCD_MAX_WALS=3 >>/etc/etcd.env":                                                                   "its line begins with export",
+			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                             "has https, but key-file is not set",
 			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                `is "3 # three"`,
 			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                  "mount " + dataDir,
 			drop("User=nobody-here"):                                                                                        "has no user nobody-here",
@@ -223,4 +231,15 @@ func TestFlawsOfDefinitions(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAUnitThatRunsAScript(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	m.set("max-wals", "all")
+	m.start()
+	etcdtest.Eventually(t, time.Minute, "etcd ends", m.ended)
+
+	m.Write(unitFile, "[Service]\nUser=etcd\nExecStart=/bin/true /opt/start.sh\n")
+	m.expect(diagnose, 4, unitFile, "ETCD_MAX_WALS", "systemctl start --no-block etcd")
 }
