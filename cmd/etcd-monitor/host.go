@@ -55,7 +55,9 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 	clusters, byName := host.Reach(hosts, base), map[string]*onHost{}
 	for i, c := range clusters {
 		h := &onHost{Host: hosts[i], found: true}
-		if m := h.Members[0]; !m.Foreign && !m.InContainer && s.file == "" && !s.overridesConnection() {
+		// --local knows the peers of a stopped member from its data, which the steps may move away.
+		m := h.Members[0]
+		if !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection() {
 			h.ctl = "etcd-monitor ctl --local"
 			if len(clusters) > 1 {
 				h.ctl += " --cluster=" + display.ShellQuote(c.Name)

@@ -3,6 +3,7 @@
 #   etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
 #   systemctl restart etcd-monitor
 #
+# On the host of a member, etcd-monitor render config --local prints the section etcd.
 # /usr/share/doc/etcd-monitor/config.example.yaml has every key.
 etcd:
   # List every member.

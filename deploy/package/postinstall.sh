@@ -18,5 +18,5 @@ if [ -d /run/systemd/system ]; then
     exit 0
   fi
   systemctl --quiet is-active etcd-monitor.service ||
-    echo "etcd-monitor: edit /etc/etcd-monitor/etcd-monitor.yml, then run: systemctl enable --now etcd-monitor"
+    echo "etcd-monitor: edit /etc/etcd-monitor/etcd-monitor.yml (on the host of a member: etcd-monitor render config --local), then run: systemctl enable --now etcd-monitor"
 fi

@@ -134,6 +134,7 @@ type File struct {
 	Path
 
 	Certificates []*x509.Certificate
+	OtherBlocks  bool // of PEM
 	// Invalid says why etcd cannot use the content. A key is also tried with its certificate.
 	Invalid string
 }

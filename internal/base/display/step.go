@@ -20,19 +20,25 @@ func Do(text string, commands ...string) Step { return Step{Text: text, Commands
 
 // String returns the step as one paragraph.
 func (s Step) String() string {
-	var parts []string
+	text, between := s.Text, " "
 	for _, command := range s.Commands {
-		if words, ok := strings.CutPrefix(command, "# "); ok {
-			parts = append(parts, strings.ToLower(words[:1])+strings.TrimRight(words[1:], ".:"))
+		words, inWords := strings.CutPrefix(command, "# ")
+		if inWords {
+			command = strings.ToLower(words[:1]) + strings.TrimRight(words[1:], ".:")
 		} else {
-			parts = append(parts, "`"+command+"`")
+			command = "`" + command + "`"
+		}
+
+		text, between = text+between+command, ", then "
+		if inWords && strings.HasSuffix(words, ":") { // It introduces the next command.
+			between = ", "
 		}
 	}
 
-	if len(parts) == 0 {
-		return s.Text
+	if len(s.Commands) == 0 {
+		return text
 	}
-	return s.Text + " " + strings.Join(parts, ", then ") + "."
+	return text + "."
 }
 
 // MarshalJSON implements json.Marshaler. It leaves the escaping of HTML to the caller's encoder.

@@ -54,7 +54,7 @@ type Platform struct {
 	Resume []string
 	// Reload makes a changed definition count at the next start.
 	Reload []string
-	// Renew issues the certificates of a member again.
+	// Renew replaces the certificates of a member that have expired.
 	Renew []string
 	// Configure says where flags belong.
 	Configure string

@@ -77,7 +77,7 @@ func (s Site) Resume() []string {
 // Reload returns the commands that make a changed definition count at the next start.
 func (s Site) Reload() []string { return s.fill(s.Name.row().Reload) }
 
-// Renew returns the commands that issue the certificates of the member again; none if the platform does not.
+// Renew returns the commands that replace expired certificates of the member; none if the platform does not.
 func (s Site) Renew() []string { return s.fill(s.Name.row().Renew) }
 
 // Restart returns the commands that stop and start the member.

@@ -36,12 +36,7 @@ var table = []Platform{
 		Status: []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Stop:  []string{"mv {manifest} /root", "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
 		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
-		Renew: []string{
-			"# For the same addresses and keys that are intact:", "kubeadm certs renew etcd-server", "kubeadm certs renew etcd-peer",
-			"kubeadm certs renew etcd-healthcheck-client", "kubeadm certs renew apiserver-etcd-client",
-			"# Otherwise, move that certificate and its key away, and run this with the --config of the cluster:",
-			"kubeadm init phase certs etcd-server", "kubeadm init phase certs etcd-peer",
-		},
+		Renew:     []string{"kubeadm certs renew all"},
 		Configure: "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
 	},
 	underSystemd(Platform{

@@ -22,6 +22,7 @@ func (m *machine) inspectFiles(c *candidate) {
 
 		file, text := m.fileOf(c, name)
 		file.Certificates = certificatesIn(text)
+		file.OtherBlocks = len(blocksIn(text)) > len(file.Certificates)
 		c.Files[flag] = file
 		return text
 	}
@@ -51,7 +52,9 @@ func (m *machine) inspectFiles(c *candidate) {
 	}
 
 	for _, flag := range []string{"trusted-ca-file", "peer-trusted-ca-file"} {
-		if text := read(flag); text != nil && len(c.Files[flag].Certificates) == 0 {
+		if text := read(flag); c.Files[flag].OtherBlocks {
+			invalid(flag, "it has a key, or something else that is not a certificate")
+		} else if text != nil && len(c.Files[flag].Certificates) == 0 {
 			invalid(flag, "it has no certificate in PEM")
 		}
 	}
@@ -72,8 +75,15 @@ func logFilesOf(s host.Settings) []string {
 	})
 }
 
-func certificatesIn(text []byte) (all []*x509.Certificate) {
+func blocksIn(text []byte) (all []*pem.Block) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		all = append(all, block)
+	}
+	return all
+}
+
+func certificatesIn(text []byte) (all []*x509.Certificate) {
+	for _, block := range blocksIn(text) {
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil {
 			all = append(all, c)
 		}

@@ -92,13 +92,15 @@ func TestNothingExplainsItself(t *testing.T) {
 
 // observable reports whether the exporter can find the entry. Only diagnose asks for a comparison.
 func observable(c check.Check) bool {
-	return c.ID != check.DataNotCompared && slices.ContainsFunc(c.Needs, func(s check.Source) bool { return s != check.Log && s != check.Rules })
+	return c.ID != check.DataNotCompared && slices.ContainsFunc(c.Needs, func(s check.Source) bool {
+		return s != check.Log && s != check.Rules && s != check.Host
+	})
 }
 
 func TestEveryEntryHasAnExample(t *testing.T) {
 	for _, c := range check.All() {
 		if observable(c) != slices.ContainsFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == c.ID }) {
-			t.Errorf("%s needs an example in checktest.Examples, unless only logs or rules can show it", c.ID)
+			t.Errorf("%s needs an example in checktest.Examples, unless only logs, rules or a host can show it", c.ID)
 		}
 	}
 }

@@ -28,7 +28,8 @@ This page is generated from ` + "`internal/judge/check`" + `. The first steps ar
 
 var sourceNames = map[check.Source]string{
 	check.ClientAPI: "requests to the members", check.MemberMetrics: "the members' own metrics", check.PeerPorts: "connections to the peer ports",
-	check.Handshakes: "certificates", check.BackupFiles: "the place of the backups", check.Log: "a log", check.Rules: "the alerting rules",
+	check.Handshakes: "certificates", check.BackupFiles: "the place of the backups", check.Log: "a log", check.Host: "the host of the member",
+	check.Rules: "the alerting rules",
 }
 
 func TestDocument(t *testing.T) {

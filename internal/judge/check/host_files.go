@@ -98,7 +98,7 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 		return true
 	}
 
-	// An authority is read once, and etcd starts even if it is none.
+	// An authority is read once, and etcd starts even if the file has none, but not if it has anything else in PEM.
 	does, id := s.effect, CertificateFiles
 	if name == "trusted-ca-file" {
 		does = stopsStart
@@ -106,7 +106,7 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 	if !in.checkFile(id, does, setting, file) {
 		return false
 	}
-	if name == "trusted-ca-file" && !file.Mode.IsDir() {
+	if name == "trusted-ca-file" && !file.Mode.IsDir() && !file.OtherBlocks {
 		does, id = s.effect, CertificateUnusable
 	}
 
@@ -115,7 +115,7 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 		if cert := in.Files[s.prefix+"cert-file"]; name == "key-file" {
 			with = " with " + cert.Name
 		}
-		in.add(id, does, in.renewal("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
+		in.add(id, does, do("Put the right file at "+file.OnHost+"."), "%s, its %v, cannot be used%s: %s", file.Name, setting, with, file.Invalid)
 	}
 	return file.Invalid == ""
 }
@@ -161,25 +161,20 @@ func (in *inspection) grant(p host.Path, permissions string) []display.Step {
 	return do("Use a directory that is only for etcd. Or, if its user may see what is there, allow that:", "setfacl -m u:"+user+":"+permissions+" "+at)
 }
 
-// renewal adds how the platform issues certificates.
-func (in *inspection) renewal(text string) []display.Step {
-	if renew := in.Site.Renew(); len(renew) > 0 {
-		return do(text+" If there is none, issue it again:", renew...)
-	}
-	return do(text)
-}
-
 func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	file, leaf := in.Files[s.prefix+"cert-file"], chain[0]
+	mend := do("Put a certificate without that fault at " + file.OnHost + ", with its key.")
 	unusable := func(format string, args ...any) {
-		in.add(CertificateUnusable, s.effect, in.renewal("Put a certificate without that fault at "+file.OnHost+", with its key."),
-			"%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
+		in.add(CertificateUnusable, s.effect, mend, "%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
 	}
 
 	authority := in.Files[s.prefix+"trusted-ca-file"]
 	_, ownClientCertificate := in.Files[s.prefix+"client-cert-file"]
 	switch peers := s.effect == stopsPeers; {
 	case in.now.After(leaf.NotAfter):
+		if renew := in.Site.Renew(); renew != nil {
+			mend = do("Renew the certificates on each host. Then restart the programs that use them as clients, such as the API server:", renew...)
+		}
 		unusable("has expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
 	case in.now.Before(leaf.NotBefore):
 		unusable("is not valid before %s UTC, which may also be the fault of this host's clock", leaf.NotBefore.UTC().Format(time.DateTime))

@@ -74,7 +74,7 @@ func (in *inspection) checkGates(s host.Setting) {
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
 			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v has %s, without =true or =false", s, config.Quote(entry))
 		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
-			in.add(SettingInvalid, mayStop, in.edit(s, "Correct "+s.Written), "%v has %s, which etcd 3.7 does not know", s, config.Quote(gate))
+			in.add(FlagUnknown, mayStop, in.edit(s, "Correct "+s.Written), "%v has %s, which etcd 3.7 does not know", s, config.Quote(gate))
 		}
 	}
 }

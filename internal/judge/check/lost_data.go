@@ -106,6 +106,8 @@ func (s *Situation) repairQuorum() (text, command string) {
 	command = s.ctl("repair quorum --data-dir=COPY")
 	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // It only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
+	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.UsualDataDir {
+		command += " --member-data-dir=" + display.ShellQuote(dir)
 	}
 
 	switch b, known := s.Backups.Get(); {

@@ -36,7 +36,7 @@ func TestPlanFitsTheLogsAndTheMembers(t *testing.T) {
 		"a log of another cluster":   {noQuorum, logsOf(check.CorruptWAL, m2, foreign), "Start the missing members (m3)", "No quorum is left"},
 		"a log of a removed member":  {noQuorum, logsOf(check.CorruptWAL, m2, removed), "Start the missing members (m3)", "No quorum is left"},
 		"the only member runs again": {Of(Well), logsOf(check.CorruptWAL, check.LoggedMember{}), "", "move its data aside"},
-		"a disk closes no port":      {Of(Well, Well, Killed), logsOf(check.SlowDisk, m3), "systemctl status etcd", "< slow_disk"},
+		"a disk closes no port":      {Of(Well, Well, Killed), logsOf(check.SlowDisk, m3), "sudo etcd-monitor diagnose", "< slow_disk"},
 	} {
 		view := c.cluster.Judged()
 		e := view.Evidence(Now)

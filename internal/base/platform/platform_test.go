@@ -1,0 +1,138 @@
+package platform
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+var update = flag.Bool("update", false, "rewrite the generated parts of docs/platforms.md")
+
+var generated = regexp.MustCompile(`(?s)<!-- generated: (\w+) -->\n.*?<!-- end -->\n`)
+
+func TestDocument(t *testing.T) {
+	const path = "../../../docs/platforms.md"
+	have, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var parts []string
+	want := generated.ReplaceAllStringFunc(string(have), func(part string) string {
+		name := generated.FindStringSubmatch(part)[1]
+		text := overview()
+		if name != "table" {
+			parts, text = append(parts, name), stepsOf(Name(name))
+		}
+		return "<!-- generated: " + name + " -->\n" + text + "\n<!-- end -->\n"
+	})
+
+	if !slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(Names()))) {
+		t.Errorf("docs/platforms.md has parts for %v, and the table has %v", parts, Names())
+	}
+	if *update {
+		err = os.WriteFile(path, []byte(want), 0o644)
+	} else if want != string(have) {
+		t.Error("docs/platforms.md is outdated: run go test ./internal/base/platform -update")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func overview() string {
+	text := "\n| `--platform` | found on its host by | data directory, by default | steps |\n|---|---|---|---|\n"
+	for _, p := range table {
+		found, dir, run := p.Recognised, "`"+p.DataDir+"`", "not run"
+		if found == "" {
+			found = "its running process only, without the platform"
+		}
+		if p.DataDir == "" || p.Name == Pod || p.Name == Compose {
+			dir = "in its volume"
+		}
+		if p.WasRun {
+			run = "run by our tests"
+		}
+		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", p.Name, found, dir, run)
+	}
+	return text
+}
+
+func stepsOf(name Name) string {
+	s := Site{Name: name}
+	text := "\nWith `--platform=" + string(name) + "`:\n\n"
+	line := func(title string, step display.Step) {
+		if step.Text != "" || len(step.Commands) > 0 {
+			text += "* **" + title + ":** " + strings.TrimSpace(step.String()) + "\n"
+		}
+	}
+
+	line("Log", display.Do("", s.Log()...))
+	line("Stop", display.Do("", s.Stop()...))
+	line("Start", display.Do("", s.Start()...))
+	line("Settings", display.Do(s.Configure()))
+	line("Expired certificates", display.Do("", s.Renew()...))
+
+	restore, own := s.Restore("FILE")
+	if !own {
+		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Operations](operations.md).\n"
+	}
+	recovery, _ := s.Recover()
+	replace, _ := s.Replace()
+	if recovery.Text == restore.Text {
+		line("Restore, lost quorum", restore)
+	} else {
+		line("Restore", restore)
+		line("Lost quorum", recovery)
+	}
+	line("Replace a member", replace)
+	return text
+}
+
+func TestInfer(t *testing.T) {
+	for clues, want := range map[string]Name{
+		"/etc/kubernetes/pki/etcd/healthcheck-client.crt":                  Kubeadm,
+		"/etc/kubernetes/pki/etcd/ca.crt":                                  "", // An external etcd has it, too.
+		"/var/lib/rancher/rke2/server/db/snapshots/x":                      RKE2,
+		"https://etcd-0.etcd.apps.svc.cluster.local:2380":                  Pod,
+		"/var/lib/etcd https://10.0.0.1:2379":                              "",
+		"/var/lib/rancher/k3s/server/db/etcd /var/lib/k0s/pki/etcd/ca.crt": "",
+	} {
+		if got := Infer(strings.Fields(clues)...); got != want {
+			t.Errorf("%s: %q, want %q", clues, got, want)
+		}
+	}
+}
+
+func TestNoCommandKeepsANameInBraces(t *testing.T) {
+	for _, name := range append(Names(), "") {
+		if text := stepsOf(Name(name)); regexp.MustCompile(`\{\w+\}|''`).MatchString(text) {
+			t.Error(text)
+		}
+	}
+}
+
+func TestOnlyTheDataOfK3sIsMoved(t *testing.T) {
+	for dir, want := range map[string]string{
+		"/data/my k3s/server/db/etcd": `mv '/data/my k3s/server/db' `,
+		"/var/lib/etcd":               "mv /var/lib/rancher/k3s/server/db ",
+	} {
+		if step, _ := (Site{Name: K3s, DataDir: dir}).Restore("FILE"); !strings.Contains(step.String(), want) {
+			t.Errorf("%s: %s", dir, step)
+		}
+	}
+}
+
+func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
+	step := Site{}.Do("Restart it:", Site.Restart)
+	inJSON, err := step.MarshalJSON()
+	if err != nil || !strings.Contains(string(inJSON), `["systemctl restart etcd"]`) || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
+		t.Errorf("%s, %s, %v", step, inJSON, err)
+	}
+}

@@ -1,0 +1,280 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// effect says what a flaw does to its member.
+type effect int
+
+const (
+	stopsStart  effect = iota // for certain
+	mayStop                   // so it is a cause only after those that are certain, and those in the log
+	stopsClient               // at once, because etcd reads certificates for each connection
+	stopsPeers                // likewise
+	stopsNothing
+)
+
+// inspection collects the flaws of one member.
+type inspection struct {
+	*host.Member
+
+	here  *host.Host
+	now   time.Time
+	live  *cluster.Member // nil if it is not in the member list
+	list  []cluster.ListedMember
+	flaws []flaw
+}
+
+type flaw struct {
+	id     ID
+	effect effect
+	clause string
+	mend   []display.Step // nil for the steps of the entry
+}
+
+func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
+	if in.Outdated && does == stopsStart && id.Check().Subject == Settings {
+		does, format = mayStop, "at its last start, "+format
+	}
+	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), mend: mend})
+}
+
+// inspect runs the detectors in the order in which etcd would meet the flaws.
+func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
+	in := &inspection{Member: m, here: here, now: e.Now, list: e.Verdict.List}
+	for _, listed := range e.Verdict.List {
+		if listed.Name == m.InUse().Value("name") && listed.Name != "" || listed.ID == m.Data.Stored.V.ID {
+			in.live = e.Verdict.Member(listed.ID)
+		}
+	}
+
+	in.checkDefinition()
+	if m.Quotable() && in.checkSettings() {
+		in.checkFiles()
+		in.checkWALDir()
+		in.checkAddresses()
+		in.checkData(e.Verdict.ClusterIDs)
+		in.checkChanges()
+	}
+	return in
+}
+
+// runs also takes an answer as proof, because a process can be hidden from us.
+func (in *inspection) runs() bool {
+	socket, _ := in.endpoint().Socket()
+	return in.Process != nil || runs(in.live) && in.here.MemberAt(socket) == nil
+}
+
+func (in *inspection) endpoint() host.URL {
+	u, _ := host.ParseURL(in.Connection.Endpoint) // The empty one leads nowhere.
+	return u
+}
+
+// StopsOnHost returns what certainly keeps a member of this host from starting; "" if it runs, or if nothing does.
+func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
+	for _, f := range inspect(here, m, &Evidence{Now: now}).flaws {
+		if m.Process == nil && (f.effect == stopsStart || f.effect != mayStop && f.id.Has(Stops)) {
+			return f.id
+		}
+	}
+	return ""
+}
+
+// OnHost returns the verdict with what this host shows, and with the findings of logs.
+func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding) Health {
+	var first, last []Finding
+	var blind *Finding
+	for _, m := range here.Members {
+		in := inspect(here, m, e)
+		certain, rest := in.findings(e)
+		for _, l := range logged { // The log leaves no doubt about what was only possible.
+			confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
+			if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
+				certain, rest = append(certain, rest[i]), slices.Delete(slices.Clone(rest), i, i+1)
+			}
+		}
+		certain, logged = withoutRepeats(certain, logged)
+		for i, f := range logged {
+			if f.Member == in.label() && f.ID.Has(LosesData) && m.Data.OnHost != "" {
+				logged[i].Figures = append(slices.Clip(f.Figures), "Its data is in "+m.Data.OnHost+".")
+			}
+		}
+
+		first, last = append(first, certain...), append(last, rest...)
+		if len(certain) == 0 {
+			blind = cmp.Or(blind, in.whyNotAsked(e))
+		}
+	}
+	for _, m := range here.Others {
+		// A container is behind the port that it publishes.
+		if m.Process == nil || !m.OwnNetwork || inspect(here, m, e).live == nil {
+			last = append(last, otherMember(here, m, e.Now))
+		}
+	}
+
+	switch {
+	case len(here.Members) > 0:
+	case len(here.Denied) > 0:
+		blind = denied(here.Denied[0])
+	case here.NoEtcd != "":
+		blind = &Finding{ID: NoEtcdHere, Severity: cluster.SeverityUnknown, Source: Host, Text: here.NoEtcd}
+	}
+
+	// That no endpoint answers then says nothing about a cluster.
+	if blind != nil && e.unheard() {
+		h.Findings = []Finding{*blind}
+	}
+	h.Findings = slices.Concat(first, logged, last, h.Findings)
+	return h.With()
+}
+
+// unheard reports whether no member has answered, be it only because it rejects our certificate.
+func (e *Evidence) unheard() bool {
+	return !e.Verdict.Up || e.Verdict.QuorumUnknown == cluster.UnknownTLS
+}
+
+func denied(path string) *Finding {
+	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user may not read " + path + ": use sudo."}
+}
+
+// whyNotAsked returns what keeps us from asking a member that may work; nil if nothing does.
+func (in *inspection) whyNotAsked(e *Evidence) *Finding {
+	denials := slices.DeleteFunc([]string{in.Connection.Denied}, func(path string) bool { return path == "" })
+	if file := in.Files["config-file"]; file.Denied {
+		denials = append(denials, file.OnHost)
+	}
+	denials = append(denials, in.here.Denied...)
+
+	rejected := slices.ContainsFunc(e.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason != cluster.ReasonTimeout })
+	switch {
+	case in.Process == nil:
+	case len(denials) > 0:
+		return denied(denials[0])
+	case in.Connection.NoCertificate && rejected:
+		authority := "its authority"
+		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value != "" {
+			authority = file.Value + ", its " + file.String()
+		}
+
+		return &Finding{
+			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
+			Text: fmt.Sprintf("Member %s runs, but no certificate on this host is valid for a client and signed by %s.", in.label(), authority),
+		}
+	}
+	return nil
+}
+
+func (in *inspection) label() string {
+	if in.live != nil {
+		return in.live.Label
+	}
+	return in.Name()
+}
+
+// findings returns the flaws that certainly keep the member from working now, and all else.
+func (in *inspection) findings(e *Evidence) (certain, rest []Finding) {
+	stopped, answers := !in.runs(), runs(in.live)
+	alone := len(in.list) == 1 || answers && (in.live.Learner || cluster.IsTrue(in.live.Confirmed))
+	for _, flaw := range in.flaws {
+		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
+		if !in.Foreign {
+			f.mend = flaw.mend
+		}
+
+		verb := ":"
+		switch does := flaw.effect; {
+		case flaw.id == DataOnWrongDisk: // It is often meant, for tests.
+			f.Severity = cluster.Info
+		case stopped && does == stopsNothing, does == mayStop && !stopped:
+		case stopped && does == mayStop:
+			f.Severity, verb = cluster.Critical, " may be kept from starting:"
+		case stopped:
+			if does == stopsStart || flaw.id.Has(Stops) {
+				f.Severity, verb = cluster.Critical, " cannot start:"
+			}
+		case does == stopsClient && !answers && e.unheard():
+			f.Severity, verb = cluster.Critical, " cannot serve its clients:"
+		case does == stopsPeers && answers && !alone:
+			f.Severity, verb = cluster.Critical, " cannot talk to its peers:"
+		case does == stopsStart, flaw.id.Has(Stops):
+			verb = " will not start the next time:"
+		}
+
+		f.Text += verb + " " + flaw.clause + "."
+		if f.Severity == cluster.Critical && flaw.effect != mayStop {
+			certain = append(certain, f)
+		} else {
+			rest = append(rest, f)
+		}
+	}
+
+	if stopped {
+		rest = append(rest, in.stopped(e))
+	}
+	return certain, rest
+}
+
+// stopped leaves the cluster degraded if the others go on without the member, as its being down does.
+func (in *inspection) stopped(e *Evidence) Finding {
+	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
+	f.Text = "Member " + in.label() + " does not run."
+	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
+		f.Severity = cluster.Warning
+	}
+	if in.State != "" {
+		f.Figures = []string{in.State}
+	}
+	return f
+}
+
+// withoutRepeats keeps the host's words for what a log shows, too, because they have the file and the line. What
+// etcd has really stopped at comes first. Its other last words are results of these flaws, or older.
+func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
+	for _, l := range logged {
+		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {
+			rest = append(rest, l)
+			continue
+		}
+
+		if i := slices.IndexFunc(certain, func(f Finding) bool { return f.ID == l.ID }); i >= 0 {
+			same := certain[i]
+			same.Figures = slices.Concat(same.Figures, l.Figures[:min(len(l.Figures), 1)])
+			certain = slices.Insert(slices.Delete(certain, i, i+1), 0, same)
+		} else if !slices.ContainsFunc(certain, func(f Finding) bool { return f.ID.Has(Stops) }) {
+			rest = append(rest, l)
+		}
+	}
+	return certain, rest
+}
+
+func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
+	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has the member " + m.Describe()}
+	switch {
+	case m.Process != nil && m.Connection.Endpoint != "":
+		f.Text += ", at " + m.Connection.Endpoint + "."
+		return f
+	case m.Process != nil:
+		f.Text += "."
+		return f
+	}
+
+	everybody := *here
+	everybody.Members = slices.Concat(here.Members, here.Others)
+	f.Text += ", which does not run."
+	for _, flaw := range inspect(&everybody, m, &Evidence{Now: now}).flaws {
+		if flaw.effect == stopsStart && m.Wanted {
+			f.Severity, f.Text, f.mend = cluster.Warning, strings.TrimSuffix(f.Text, ".")+": "+flaw.clause+".", flaw.mend
+			break
+		}
+	}
+	return f
+}
