@@ -113,7 +113,7 @@ func (p *lineParser) parseOwn(args []string) error {
 		if file := p.files.of(strings.TrimPrefix(flag, "--")); file != "" {
 			arg = flag + "=" + file
 		}
-		if arg != "serve" {
+		if arg != "serve" && arg != "--local" { // That would look at this machine.
 			flags = append(flags, arg)
 		}
 	}

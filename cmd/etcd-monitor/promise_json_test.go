@@ -128,7 +128,7 @@ var withoutFields = []string{
 	"ctl auth disable", "ctl auth enable", "ctl check datascale", "ctl check perf", "ctl completion", "ctl help",
 	"ctl make-mirror", "ctl options", "ctl version",
 	"check alertmanager", "check config", "check rules", "help", "import", "remedies reset", "remedies test", "serve", "token", "top", "version",
-	"render alertmanager", "render all", "render dashboards", "render prometheusrule", "render rules", "render runbook", "render templates",
+	"render alertmanager", "render all", "render config", "render dashboards", "render prometheusrule", "render rules", "render runbook", "render templates",
 }
 
 // TestEveryCommandHasItsJSONPromised: a new command needs a row in one of the tables above.

@@ -84,6 +84,7 @@ var samples = map[string]sample{
 	"monitoring.history.alerts":              {"1000", "0", "is not between"},
 	"monitoring.history.events":              {"1000", "0", "is not between"},
 	"monitoring.watch.prefixes":              {"[]", "['']", "is empty"},
+	"platform":                               {"k3s | kubeadm", "K3s | ''", "is not one of"},
 	"logging.level":                          {"debug | info | warn | error", "Debug | trace | ''", "is not one of"},
 	"logging.format":                         {"logfmt | json | console", "xml", "is not one of"},
 	"logging.output":                         {"stdout | stderr | file", "syslog", ""},

@@ -100,7 +100,7 @@ func candidates(k *key) []string {
 		kindFile: "x/cert.pem x/key.pem x/secret x/tokens x/targets.yml", kindLocation: "/backups", kindSecret: "https://x", kindWord: "false act",
 		kindMap: `{"env":"prod"} {"a":"b"}`, kindSecrets: `{"a":"b"}`,
 		kindList: "[https://x:1] [oidc:ann] [default] [a@b] [PUT] [ES256] [openid] [1h] [console] []",
-		kindText: "https://x x.example a@b /x 22:00-05:30 debug json stdout write timescaledb require authenticated admin nospace defragment default " +
+		kindText: "https://x x.example a@b /x 22:00-05:30 debug json stdout write timescaledb require authenticated admin nospace defragment default k3s " +
 			`job="a"`,
 	}
 	values := strings.Fields(byKind[k.kind])

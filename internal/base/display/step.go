@@ -1,8 +1,6 @@
 package display
 
 import (
-	"bytes"
-	"encoding/json"
 	"strings"
 )
 
@@ -11,7 +9,7 @@ import (
 type Step struct {
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"`
-	// Released replaces the commands in JSON, where scripts expect those that our releases printed.
+	// Released has the commands that our releases printed, if they may be wrong here. Scripts still expect them.
 	Released []string `json:"-"`
 }
 
@@ -41,16 +39,10 @@ func (s Step) String() string {
 	return text + "."
 }
 
-// MarshalJSON implements json.Marshaler. It leaves the escaping of HTML to the caller's encoder.
-func (s Step) MarshalJSON() ([]byte, error) {
+// AsReleased returns the step for the lists in JSON that our releases had.
+func (s Step) AsReleased() Step {
 	if s.Released != nil {
 		s.Commands = s.Released
 	}
-
-	type plain Step
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(plain(s))
-	return b.Bytes(), err
+	return s
 }

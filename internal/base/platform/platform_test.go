@@ -69,7 +69,7 @@ func stepsOf(name Name) string {
 	text := "\nWith `--platform=" + string(name) + "`:\n\n"
 	line := func(title string, step display.Step) {
 		if step.Text != "" || len(step.Commands) > 0 {
-			text += "* **" + title + ":** " + strings.TrimSpace(step.String()) + "\n"
+			text += "* **" + title + ":** " + strings.ReplaceAll(strings.TrimSpace(step.String()), " "+Parked, " ~root") + "\n"
 		}
 	}
 
@@ -131,8 +131,7 @@ func TestOnlyTheDataOfK3sIsMoved(t *testing.T) {
 
 func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
 	step := Site{}.Do("Restart it:", Site.Restart)
-	inJSON, err := step.MarshalJSON()
-	if err != nil || !strings.Contains(string(inJSON), `["systemctl restart etcd"]`) || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
-		t.Errorf("%s, %s, %v", step, inJSON, err)
+	if step.AsReleased().String() != "Restart it: `systemctl restart etcd`." || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
+		t.Errorf("%s, and as released %s", step, step.AsReleased())
 	}
 }

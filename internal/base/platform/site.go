@@ -117,8 +117,8 @@ func (s Site) own(step display.Step, file string) (display.Step, bool) {
 	return display.Do(step.Text, s.replace(step.Commands, "{file}", display.ShellQuote(file))...), step.Text != ""
 }
 
-// Do returns a step with the commands for this site. If its platform is unknown, JSON has those
-// for systemd, as it had in our releases.
+// Do returns a step with the commands for this site. If its platform is unknown, the released
+// fields of JSON keep those for systemd.
 func (s Site) Do(text string, commands func(Site) []string) display.Step {
 	step := display.Do(text, commands(s)...)
 	if !s.Known() {
@@ -129,9 +129,9 @@ func (s Site) Do(text string, commands func(Site) []string) display.Step {
 
 func (s Site) fill(commands []string, otherPods ...string) []string {
 	manifest := cmp.Or(s.Manifest, s.Name.row().Manifest)
-	active, parked := []string{manifest}, []string{"/root/" + path.Base(manifest)}
+	active, parked := []string{manifest}, []string{Parked + "/" + path.Base(manifest)}
 	for _, pod := range otherPods {
-		active, parked = append(active, path.Dir(manifest)+"/"+pod+".yaml"), append(parked, "/root/"+pod+".yaml")
+		active, parked = append(active, path.Dir(manifest)+"/"+pod+".yaml"), append(parked, Parked+"/"+pod+".yaml")
 	}
 	return s.replace(commands, "{manifest}", quoted(active...), "{parked}", quoted(parked...), "{manifests}", quoted(path.Dir(manifest)))
 }

@@ -10,6 +10,9 @@ import (
 // UsualDataDir is where most platforms keep the data.
 const UsualDataDir = "/var/lib/etcd"
 
+// Parked is where manifests are kept while their pods must not run.
+const Parked = "/root"
+
 const findOnHost = "sudo etcd-monitor diagnose"
 
 // unknown has only what is right everywhere.
@@ -34,7 +37,7 @@ var table = []Platform{
 		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: "/etc/kubernetes/manifests/etcd.yaml", DataDir: UsualDataDir,
 		Recognised: "a static pod that runs etcd", sign: regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
 		Status: []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
-		Stop:  []string{"mv {manifest} /root", "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Stop:  []string{"mv {manifest} " + Parked, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
 		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
 		Renew:     []string{"kubeadm certs renew all"},
 		Configure: "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
@@ -104,7 +107,7 @@ var table = []Platform{
 		Recognised: "the static pod in the namespace openshift-etcd",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Status:     []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
-		Stop:  []string{"mv {manifest} /root", "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Stop:  []string{"mv {manifest} " + Parked, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
 		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
 		Configure: "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
 		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+

@@ -233,7 +233,7 @@ func (m *machine) findParkedManifest() {
 		return
 	}
 
-	for _, parked := range []string{"/root/etcd.yaml", "/etc/kubernetes/etcd.yaml", "/tmp/etcd.yaml"} {
+	for _, parked := range []string{platform.Parked + "/etcd.yaml", "/etc/kubernetes/etcd.yaml", "/tmp/etcd.yaml"} {
 		if c, _ := m.readManifest(parked); c != nil {
 			c.Site.Manifest, c.Log = manifest, host.Log{}
 			c.Flaws = append(c.Flaws, host.Flaw{Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,

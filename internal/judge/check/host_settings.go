@@ -30,7 +30,7 @@ func (in *inspection) checkDefinition() {
 	}
 
 	for _, twin := range in.Twins {
-		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" /root"),
+		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
 			"%s describes the same pod as %s, and the kubelet uses either, whatever their names end with", twin, in.Definition)
 	}
 }

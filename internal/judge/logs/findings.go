@@ -77,7 +77,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 		f := found[indexOf(found, c)]
 		f.Finding = c
 		if steps := slices.Concat(c.Steps, plan); len(steps) > 0 {
-			f.Next = steps[0]
+			f.Next = steps[0].AsReleased()
 		}
 		concluded = append(concluded, f)
 	}

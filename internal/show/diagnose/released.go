@@ -61,7 +61,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 
 		all = append(all, Cause{
 			ID: id, Kind: c.Kind, Member: c.Member, Text: c.Text, Symptom: v.Cause.Symptom, Time: v.Cause.At.UTC().Truncate(time.Second),
-			Figures: append([]string{}, c.Figures...), Next: findings[i].Steps[0],
+			Figures: append([]string{}, c.Figures...), Next: findings[i].Steps[0].AsReleased(),
 		})
 	}
 	return all
@@ -126,7 +126,11 @@ func (r *Report) addLists() {
 			r.Advice = append(r.Advice, asAdvice(f))
 		}
 	}
+
 	r.Next = check.Plan(next)
+	for i, step := range r.Next {
+		r.Next[i] = step.AsReleased()
+	}
 }
 
 // asAdvice joins a remark and its first step.
@@ -134,7 +138,7 @@ func asAdvice(f check.Finding) display.Step {
 	if len(f.Steps) == 0 {
 		return display.Step{Text: f.Text, Commands: []string{}}
 	}
-	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].Commands}
+	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].AsReleased().Commands}
 }
 
 func those(findings []check.Finding, are func(check.Finding) bool) []check.Finding {

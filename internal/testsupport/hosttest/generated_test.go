@@ -67,7 +67,7 @@ func (m *member) try(s spoil, n *tally) {
 		m.comesUp()
 		m.stop()
 	}
-	m.Run("rm -f " + Journal + " " + podLogs + "/*; rm -f " + dataDir + "/member/wal/*.tmp; cp -a --sparse=always " + dataDir + " /root/data; cp -a " + pki + " /root/installed")
+	m.Run("rm -f " + Journal + " " + podLogs + "/*; rm -f " + dataDir + "/member/wal/*.tmp; cp -a --sparse=always " + dataDir + " /run/private/data; cp -a " + pki + " /run/private/installed")
 	good := slices.Clone(m.settings)
 	s.do(m)
 	m.write()
@@ -133,7 +133,7 @@ func (m *member) follow(s spoil, first check.Finding, good []setting) {
 		}
 	} else {
 		m.Try("pkill -KILL -x 'etcd-monitor|flock'; umount --lazy " + dataDir)
-		m.Run(fmt.Sprintf("rm -rf %[1]s %[2]s; cp -a /root/data %[1]s; cp -a /root/installed %[2]s", dataDir, pki))
+		m.Run(fmt.Sprintf("rm -rf %[1]s %[2]s; cp -a /run/private/data %[1]s; cp -a /run/private/installed %[2]s", dataDir, pki))
 		m.settings = good
 		m.write()
 	}

@@ -23,6 +23,7 @@ const Address = "192.0.2.10"
 // boot gets the programs etcd-monitor and etcd. It has no systemd: journalctl prints the file Journal.
 const boot = `set -eu
 mount -t tmpfs -o mode=755 none /run
+mkdir -m 700 /run/private
 mkdir /run/etc /run/work
 mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /etc
 for dir in /var/lib /var/log /usr/local/sbin; do mount -t tmpfs -o mode=755 none $dir; done

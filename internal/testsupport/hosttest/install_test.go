@@ -81,7 +81,7 @@ func install(t *testing.T, l layout, version, monitor, etcd string) *member {
 	for _, name := range []string{"server", "peer", "healthcheck-client"} {
 		m.issue(m.ca, name, etcdtest.Cert{Hosts: []string{"localhost", "127.0.0.1", Address}})
 	}
-	m.Run("cp -a " + pki + " /root/pki; chmod 600 " + pki + "*.key; mkdir -m 700 " + dataDir)
+	m.Run("cp -a " + pki + " /run/private/pki; chmod 600 " + pki + "*.key; mkdir -m 700 " + dataDir)
 
 	if l == staticPod {
 		m.Write(manifest, regexp.MustCompile(`etcd:3\.\d+\.\d+`).ReplaceAllString(kubeadmManifest(t), "etcd:"+version+".0"))
@@ -196,7 +196,7 @@ func (m *member) client() string {
 		endpoint = advertised
 	}
 	return "etcd-monitor ctl --endpoints=" + endpoint + " --dial-timeout=1s --command-timeout=1s" +
-		" --cacert=/root/pki/ca.crt --cert=/root/pki/healthcheck-client.crt --key=/root/pki/healthcheck-client.key "
+		" --cacert=/run/private/pki/ca.crt --cert=/run/private/pki/healthcheck-client.crt --key=/run/private/pki/healthcheck-client.key "
 }
 
 // serves waits until a client is served, or the member has ended, or is ready and has failed the client three times.

@@ -13,7 +13,7 @@ import (
 
 const tlsFlags = " --client-cert-auth --trusted-ca-file=%[1]s --cert-file=%[2]s --key-file=%[3]s"
 
-// bare returns a machine that has only certificates, in /root/pki.
+// bare returns a machine that has only certificates, in /run/private/pki.
 func bare(t *testing.T) *member {
 	m := usual(t, staticPod)
 	m.Run("rm -r /etc/kubernetes/* " + dataDir)
@@ -23,7 +23,7 @@ func bare(t *testing.T) *member {
 // rancher writes what k3s and RKE2 have in their data directory.
 func (m *member) rancher(dir string) (config string) {
 	tls := dir + "/server/tls/etcd/"
-	m.Run(fmt.Sprintf(`mkdir -p %s; cd /root/pki; cp ca.crt %[1]sserver-ca.crt
+	m.Run(fmt.Sprintf(`mkdir -p %s; cd /run/private/pki; cp ca.crt %[1]sserver-ca.crt
 		for end in crt key; do cp server.$end %[1]sserver-client.$end; cp healthcheck-client.$end %[1]sclient.$end; done`, tls))
 
 	config = dir + "/server/db/etcd/config"
@@ -66,8 +66,8 @@ func TestK3s(t *testing.T) {
 	config := m.rancher("/var/lib/k3s")
 	m.background("ln -s /usr/local/sbin/etcd /run/k3s-server; /run/k3s-server --config-file="+config+" --name server", "2381")
 	m.expect(diagnose, 0, "node-a-1f2e3d4c (k3s", "with /var/lib/k3s/server/tls/etcd/client.crt", "!NOT CHECKED", "!setting_ignored")
-	m.expect("cd /root; etcd-monitor ctl --local snapshot save b.db; etcd-monitor ctl --local snapshot restore b.db", 0,
-		"k3s server --data-dir=/var/lib/k3s --cluster-reset --cluster-reset-restore-path=/root/b.db --etcd-s3=false", "mv /var/lib/k3s/server/db ", "never been run", "!etcdutl snapshot restore b.db")
+	m.expect("cd /run/private; etcd-monitor ctl --local snapshot save b.db; etcd-monitor ctl --local snapshot restore b.db", 0,
+		"k3s server --data-dir=/var/lib/k3s --cluster-reset --cluster-reset-restore-path=/run/private/b.db --etcd-s3=false", "mv /var/lib/k3s/server/db ", "never been run", "!etcdutl snapshot restore b.db")
 
 	m.kill("k3s-server")
 	m.Run("ip address del " + Address + "/32 dev lo")
@@ -111,7 +111,7 @@ func TestK0s(t *testing.T) {
 	m := bare(t)
 	const pki = "/var/lib/k0s/pki/"
 	m.Write("/etc/systemd/system/k0scontroller.service", "[Service]\nExecStart=/usr/local/bin/k0s controller --enable-worker=true\n")
-	m.Run("mkdir -p " + pki + "; cp -r /root/pki " + pki + "etcd; install -d -o etcd -m 700 /var/lib/k0s/etcd; cd " + pki +
+	m.Run("mkdir -p " + pki + "; cp -r /run/private/pki " + pki + "etcd; install -d -o etcd -m 700 /var/lib/k0s/etcd; cd " + pki +
 		"; for end in crt key; do mv etcd/healthcheck-client.$end apiserver-etcd-client.$end; done")
 
 	m.background("setpriv --reuid=etcd --regid=0 --clear-groups etcd --name=node-a --data-dir=/var/lib/k0s/etcd --listen-client-urls=https://127.0.0.1:2379 "+
@@ -128,7 +128,7 @@ func TestMicroK8s(t *testing.T) {
 	t.Parallel()
 	m := bare(t)
 	const snap = "/var/snap/microk8s"
-	m.Run("mount -t tmpfs -o mode=755 none /var; mkdir -p /var/log " + snap + "/7/var/lock; cd " + snap + "; ln -s 7 current; cp -r /root/pki 7/certs")
+	m.Run("mount -t tmpfs -o mode=755 none /var; mkdir -p /var/log " + snap + "/7/var/lock; cd " + snap + "; ln -s 7 current; cp -r /run/private/pki 7/certs")
 	args := "--data-dir=${SNAP_COMMON}/var/run/etcd --advertise-client-urls=https://${DEFAULT_INTERFACE_IP_ADDR}:12379 --listen-client-urls=https://0.0.0.0:12379" +
 		fmt.Sprintf(tlsFlags, "${SNAP_DATA}/certs/ca.crt", "${SNAP_DATA}/certs/server.crt", "${SNAP_DATA}/certs/server.key")
 	m.Write(snap+"/7/args/etcd", strings.ReplaceAll(args, " ", "\n")+"\n")
@@ -147,7 +147,7 @@ func TestOpenShift(t *testing.T) {
 	t.Parallel()
 	m := bare(t)
 	const inside, onHost = "/etc/kubernetes/static-pod-certs", "/etc/kubernetes/static-pod-resources/etcd-certs"
-	m.Run("mkdir -p " + dataDir + " /etc/kubernetes/static-pod-resources; cp -r /root/pki " + onHost + "; touch /etc/kubernetes/none; mkdir " + inside)
+	m.Run("mkdir -p " + dataDir + " /etc/kubernetes/static-pod-resources; cp -r /run/private/pki " + onHost + "; touch /etc/kubernetes/none; mkdir " + inside)
 
 	command := "export ETCD_NAME=${NODE_node_a_ETCD_NAME}\nexec nice -n 1 etcd \\\n  --advertise-client-urls=https://${NODE_node_a_IP}:2379 \\\n" +
 		"  --listen-client-urls=https://0.0.0.0:2379" + fmt.Sprintf(tlsFlags, inside+"/ca.crt", inside+"/server.crt", inside+"/server.key") + " || mv a b\n"
@@ -174,7 +174,7 @@ func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
 			t.Parallel()
 			m := bare(t)
 			m.Write("/run/container.sh", `set -e
-				mount -t tmpfs -o mode=777 none /var/lib; cp -r /root/pki /var/lib/certs
+				mount -t tmpfs -o mode=777 none /var/lib; cp -r /run/private/pki /var/lib/certs
 				ip link add eth0 type veth peer name docker0 netns 1; ip link set lo up
 				ip address add 172.17.0.2/24 dev eth0; ip link set eth0 up
 				exec `+as+`etcd --name=boxed --data-dir=/var/lib/data --listen-client-urls=https://0.0.0.0:2379 --advertise-client-urls=https://localhost:2379`+
@@ -199,13 +199,13 @@ func TestFlawsOfDefinitions(t *testing.T) {
 	}
 	for l, flaws := range map[layout]map[string]string{
 		staticPod: {
-			"cp " + manifest + " " + manifest + ".bak":                         "mv " + manifest + ".bak /root",
-			"sed -i 's/^    - --name/\t- --name/' " + manifest:                 "is not valid YAML",
-			"sed -i 's,--key-file=.*,--key-file=/root/pki/a.key,' " + manifest: "is in none of the volumes of its pod",
-			"sed -i 's/--name=/--name /' " + manifest:                          "has a space before its value",
-			"sed -i 's/name: etcd-data/name: other/;T;:a;n;ba' " + manifest:    "mounts the volume other",
-			"cp " + manifest + " /etc/kubernetes/manifests/etcd.old":           "mv /etc/kubernetes/manifests/etcd.old /root",
-			"mv " + manifest + " /root":                                        "its manifest is in /root/etcd.yaml",
+			"cp " + manifest + " " + manifest + ".bak":                                "mv " + manifest + ".bak /root",
+			"sed -i 's/^    - --name/\t- --name/' " + manifest:                        "is not valid YAML",
+			"sed -i 's,--key-file=.*,--key-file=/run/private/pki/a.key,' " + manifest: "is in none of the volumes of its pod",
+			"sed -i 's/--name=/--name /' " + manifest:                                 "has a space before its value",
+			"sed -i 's/name: etcd-data/name: other/;T;:a;n;ba' " + manifest:           "mounts the volume other",
+			"cp " + manifest + " /etc/kubernetes/manifests/etcd.old":                  "mv /etc/kubernetes/manifests/etcd.old /root",
+			"mv " + manifest + " /root":                                               "its manifest is in /root",
 		},
 		variables: {
 			"rm /etc/etcd.env": "its file of variables /etc/etcd.env is missing",

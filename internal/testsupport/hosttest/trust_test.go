@@ -48,11 +48,11 @@ func withBob(t *testing.T) *member {
 func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
 	t.Parallel()
 	m := withBob(t)
-	m.Write("/root/secret.yml", "name: the-secret\nlisten-client-urls: http://127.0.0.1:3379\n")
+	m.Write("/run/private/secret.yml", "name: the-secret\nlisten-client-urls: http://127.0.0.1:3379\n")
 
 	// A copy of sh has the name, and takes any arguments.
-	m.Run("cp /bin/sh /run/bob/etcd; echo 'sleep 1000' >/run/bob/--config-file=x; ln -s /root/secret.yml /run/bob/link")
-	for _, file := range []string{"/root/secret.yml", "/run/bob/link", "/proc/1/root/root/secret.yml"} {
+	m.Run("cp /bin/sh /run/bob/etcd; echo 'sleep 1000' >/run/bob/--config-file=x; ln -s /run/private/secret.yml /run/bob/link")
+	for _, file := range []string{"/run/private/secret.yml", "/run/bob/link", "/proc/1/root/run/private/secret.yml"} {
 		m.Run(asBob + "/run/bob/etcd -c 'sleep 1000; :' --config-file=" + file + " >/dev/null 2>&1 &")
 	}
 	etcdtest.Eventually(t, time.Minute, "they run", func() bool { out, _ := m.Try("pgrep -cx etcd"); return out == "3\n" })
@@ -103,7 +103,7 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 	t.Parallel()
 	m := usual(t, variables)
-	m.set("data-dir", "/root")
+	m.set("data-dir", "/run/private")
 	m.write()
 
 	for spoil, undo := range map[string]string{
@@ -111,7 +111,7 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 		"mv /etc/etcd.env /run/env; ln -s /run/env /etc/etcd.env; chown -h bob /etc/etcd.env": "mv /run/env /etc/etcd.env",
 	} {
 		m.Run(spoil)
-		m.expect(diagnose, 4, "is not believed", "No member was found", "!/root")
+		m.expect(diagnose, 4, "is not believed", "No member was found", "!/run/private")
 		m.Run(undo)
 	}
 	m.expect(diagnose, 4, "Found node-a", "none of etcd", "!chown")

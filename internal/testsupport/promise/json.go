@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // AddJSON adds the fields of a value as encoding/json writes them, with their types.
@@ -60,8 +58,6 @@ func jsonType(t reflect.Type) string {
 	switch {
 	case t == reflect.TypeFor[time.Time]():
 		return "time"
-	case t == reflect.TypeFor[display.Step](): // It only chooses between two lists of commands.
-		return "object"
 	case t == reflect.TypeFor[json.RawMessage](), t.Kind() == reflect.Interface, pointer.Implements(reflect.TypeFor[json.Marshaler]()):
 		return "any"
 	case pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]()), t.Kind() == reflect.String, t == reflect.TypeFor[[]byte]():
