@@ -43,11 +43,11 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
 		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
 	}
-	if c.Process != nil || d.Missing || !d.Mode.IsDir() {
-		return
+	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
+		d.LockedBy = 0
 	}
 
-	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); d.LockedBy == 0 {
+	if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
 		if err := inspect(ctx, d, datadir.Identity); err != nil {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
 		}

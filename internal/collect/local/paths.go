@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -153,7 +154,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bo
 		keys[i].Origin = cmp.Or(c.written[key.Name], key.Origin)
 	}
 
-	*s = host.Settings{All: append(s.All[:len(s.All):len(s.All)], keys...), Partial: text == nil || err != nil}
+	*s = host.Settings{All: slices.Concat(s.All, keys), Partial: text == nil || err != nil}
 	return file, true
 }
 

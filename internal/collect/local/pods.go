@@ -140,8 +140,10 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 			w.Origin.Line++
 		}
 		if n.Kind != 0 && !host.IsText(n) && n.ShortTag() != "!!null" {
-			flaws = append(flaws, host.Flaw{Origin: w.Origin, Text: "the kubelet ignores its manifest, in which a value is not a string", Fatal: true,
-				Mend: "Write " + w.Origin.String() + " as one string: a flag as --name=value, and a number in quotes."})
+			flaws = append(flaws, host.Flaw{
+				Origin: w.Origin, Text: "the kubelet ignores its manifest, in which a value is not a string", Fatal: true,
+				Mend: "Write " + w.Origin.String() + " as one string: a flag as --name=value, and a number in quotes.",
+			})
 		}
 		return w
 	}
@@ -178,8 +180,10 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 		name := host.At(mount, "name").Value
 		i := slices.IndexFunc(all, func(v *yaml.Node) bool { return host.At(v, "name").Value == name })
 		if i < 0 {
-			c.Flaws = append(c.Flaws, host.Flaw{Origin: host.Origin{File: c.Definition, Line: mount.Line}, Fatal: true,
-				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " and does not have it"})
+			c.Flaws = append(c.Flaws, host.Flaw{
+				Origin: host.Origin{File: c.Definition, Line: mount.Line}, Fatal: true,
+				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " and does not have it",
+			})
 			continue
 		}
 
@@ -188,8 +192,10 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 			v.onHost = filepath.Join(path.Value, host.At(mount, "subPath").Value)
 			kind := host.At(all[i], "hostPath", "type").Value
 			if _, err := os.Stat(path.Value); errors.Is(err, fs.ErrNotExist) && (kind == "Directory" || kind == "File") {
-				c.Flaws = append(c.Flaws, host.Flaw{Origin: host.Origin{File: c.Definition, Line: path.Line}, Fatal: true,
-					Text: "the kubelet cannot mount " + path.Value + ", which is missing", Mend: "Put " + path.Value + " back, or correct the volume."})
+				c.Flaws = append(c.Flaws, host.Flaw{
+					Origin: host.Origin{File: c.Definition, Line: path.Line}, Fatal: true,
+					Text: "the kubelet cannot mount " + path.Value + ", which is missing", Mend: "Put " + path.Value + " back, or correct the volume.",
+				})
 			}
 		}
 		c.volumes = append(c.volumes, v)
@@ -236,8 +242,10 @@ func (m *machine) findParkedManifest() {
 	for _, parked := range []string{platform.Parked + "/etcd.yaml", "/etc/kubernetes/etcd.yaml", "/tmp/etcd.yaml"} {
 		if c, _ := m.readManifest(parked); c != nil {
 			c.Site.Manifest, c.Log = manifest, host.Log{}
-			c.Flaws = append(c.Flaws, host.Flaw{Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
-				Mend: "If it should run, move that file to " + usualManifests + "."})
+			c.Flaws = append(c.Flaws, host.Flaw{
+				Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
+				Mend: "If it should run, move that file to " + usualManifests + ".",
+			})
 			m.found = append(m.found, c)
 			return
 		}

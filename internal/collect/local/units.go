@@ -38,8 +38,10 @@ func (m *machine) serviceOf(u *unit) (s service) {
 			files = []string{pattern}
 		}
 		if s.partial = s.partial || strings.Contains(pattern, unresolved); len(files) == 0 && !optional && !s.partial {
-			s.flaws = append(s.flaws, host.Flaw{Origin: named.Origin, Text: "its file of variables " + pattern + " is missing", Fatal: true,
-				Mend: "Put " + pattern + " back, or correct EnvironmentFile= in " + named.Origin.String() + "."})
+			s.flaws = append(s.flaws, host.Flaw{
+				Origin: named.Origin, Text: "its file of variables " + pattern + " is missing", Fatal: true,
+				Mend: "Put " + pattern + " back, or correct EnvironmentFile= in " + named.Origin.String() + ".",
+			})
 		}
 
 		for _, file := range files {
@@ -158,8 +160,10 @@ func (m *machine) findUser(c *candidate, u *unit) {
 	case dynamic == "yes" || dynamic == "true" || strings.Contains(named.Text, unresolved):
 		return
 	case !found && m.accounts.complete:
-		c.Flaws = append(c.Flaws, host.Flaw{Origin: named.Origin, Text: "this host has no user " + named.Text, Fatal: true,
-			Mend: "Create that user, or correct User= in " + named.Origin.String() + "."})
+		c.Flaws = append(c.Flaws, host.Flaw{
+			Origin: named.Origin, Text: "this host has no user " + named.Text, Fatal: true,
+			Mend: "Create that user, or correct User= in " + named.Origin.String() + ".",
+		})
 		return
 	case !found:
 		return
@@ -189,8 +193,10 @@ func (c *candidate) checkUnit(u *unit) {
 		fatal(command, "its unit has a second ExecStart=", "Put an empty line ExecStart= before "+command.Origin.String()+".")
 	}
 	for _, stray := range u.service[strayFlags][:min(len(u.service[strayFlags]), 1)] {
-		c.Flaws = append(c.Flaws, host.Flaw{Origin: stray.Origin, Text: "systemd ignores " + stray.Text + " and the flags after it, because they continue no line",
-			Mend: "End the line before " + stray.Origin.String() + " with a backslash, and nothing after it."})
+		c.Flaws = append(c.Flaws, host.Flaw{
+			Origin: stray.Origin, Text: "systemd ignores " + stray.Text + " and the flags after it, because they continue no line",
+			Mend: "End the line before " + stray.Origin.String() + " with a backslash, and nothing after it.",
+		})
 	}
 
 	if info, err := os.Stat(c.program); filepath.IsAbs(c.program) && errors.Is(err, fs.ErrNotExist) {

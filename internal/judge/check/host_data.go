@@ -51,8 +51,8 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 			"%s, its %v, is missing, and it may not create that: %s", d.OnHost, setting, in.refused(d.Refused))
 	case d.Refused != nil:
 		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, in.refused(d.Refused))
-	case d.LockedBy != 0 && !in.runs():
-		in.add(DataDirLocked, stopsStart, do("Stop that process. This shows what it is:", "ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy)),
+	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock, without end.
+		in.add(DataDirLocked, stopsClient, do("Stop that process. This shows what it is:", "ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy)),
 			"process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
 

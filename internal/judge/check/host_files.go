@@ -184,6 +184,9 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		unusable("lacks the usage clientAuth, without which the other members reject it")
 	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
+	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.Signed(chain, authority.Certificates):
+		in.add(CertificateUnusable, stopsNothing, mend, "%s is not signed by %s, which signs for its clients and its peers. Clients that trust only that reject it",
+			file.OnHost, authority.OnHost)
 	default:
 		advertised := in.Settings.Get(s.advertised)
 		for _, u := range in.Settings.URLs(s.advertised) {

@@ -174,6 +174,12 @@ func (in *inspection) checkCombinations() {
 		}
 	}
 
+	// Only the flag has a default in 3.5.
+	if retention := settings.Get("auto-compaction-retention"); in.minor() == "3.5" && retention.Form == host.Key && retention.Value != "0" &&
+		settings.Value("auto-compaction-mode") == "" {
+		in.reject(SettingsConflict, retention, "Add auto-compaction-mode: periodic beside it", "%v needs auto-compaction-mode, which is not set", retention)
+	}
+
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
 	if oldest.Value == "TLS1.3" && ciphers.Value != "" {
 		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v is only for TLS1.2, which %v rules out", ciphers, oldest)

@@ -132,7 +132,7 @@ func (m *member) follow(s spoil, first check.Finding, good []setting) {
 			}
 		}
 	} else {
-		m.Try("pkill -KILL -x 'etcd-monitor|flock'; umount --lazy " + dataDir)
+		m.Try("pkill -KILL -x 'etcd-monitor|flock' || true; umount --lazy " + dataDir)
 		m.Run(fmt.Sprintf("rm -rf %[1]s %[2]s; cp -a /run/private/data %[1]s; cp -a /run/private/installed %[2]s", dataDir, pki))
 		m.settings = good
 		m.write()

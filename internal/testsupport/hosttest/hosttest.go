@@ -46,7 +46,7 @@ hostname node-a
 ip link set lo up
 ip address add ` + Address + `/32 dev lo
 echo ready
-while :; do sleep 1000 & wait; done`
+read -r until_the_test_ends`
 
 // Journal is the file that stands in for the journal of every unit.
 const Journal = "/var/log/journal.txt"
@@ -71,6 +71,8 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	cmd := suite.Command(t, "unshare", "--mount", "--pid", "--net", "--uts", "--fork", "--kill-child", "--mount-proc", "bash", "-c", boot, "boot", monitor, etcd)
 	cmd.Stderr = &said
 	out, err := cmd.StdoutPipe()
+	etcdtest.OK(t, err)
+	_, err = cmd.StdinPipe() // It is closed even if the test is killed.
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, cmd.Start())
 	if line, _ := bufio.NewReader(out).ReadString('\n'); line != "ready\n" {

@@ -63,7 +63,8 @@ func usualSettings(t *testing.T) (all []setting) {
 		}
 	}
 	return append(all, setting{"heartbeat-interval", "20"}, setting{"election-timeout", "200"}, setting{"quota-backend-bytes", "8589934592"},
-		setting{"auto-compaction-retention", "8h"}, setting{"initial-cluster-state", "new"}, setting{"log-level", "info"})
+		setting{"auto-compaction-mode", "periodic"}, setting{"auto-compaction-retention", "8h"},
+		setting{"initial-cluster-state", "new"}, setting{"log-level", "info"})
 }
 
 // usual returns a machine with a member that is installed, and not started.

@@ -53,7 +53,9 @@ func ofSetting(s setting) []spoil {
 func ofAddress(s setting) (all []spoil) {
 	names, fresh := []string{s.name, variableOf(s.name)}, strings.HasPrefix(s.name, "initial-")
 	for _, change := range [][3]string{
-		{"of another host", Address, "192.0.2.99"}, {"with a slash", s.value, s.value + "/"}, {"without TLS", "https:", "http:"},
+		{"of another host", Address, "192.0.2.99"},
+		{"with a slash", s.value, s.value + "/"},
+		{"without TLS", "https:", "http:"},
 		{"without a port", s.value[strings.LastIndex(s.value, ":"):], ""},
 	} {
 		if value := strings.ReplaceAll(s.value, change[1], change[2]); value != s.value {
@@ -132,11 +134,22 @@ func ofData() (all []spoil) {
 // added are settings that people copy from elsewhere.
 func added() (all []spoil) {
 	for _, s := range []setting{
-		{"enable-v2", "true"}, {"experimental-initial-corrupt-check", "true"}, {"feature-gates", "InitialCorruptCheck=true"},
-		{"feature-gates", "NoSuchGate=true"}, {"auto-compaction-mode", "hourly"}, {"auto-compaction-retention", "8"},
-		{"tls-min-version", "1.2"}, {"cipher-suites", "AES256-SHA"},
-		{"heartbeat-interval", "500"}, {"election-timeout", "60000"}, {"log-outputs", "/var/log/etcd/etcd.log"}, {"wal-dir", "/proc/wal"},
-		{"grpc-keepalive-interval", "2h"}, {"discovery-srv", "example.invalid"}, {"auth-token", "jwt"}, {"listen-metrics-urls", "http://0.0.0.0:2380"},
+		{"enable-v2", "true"},
+		{"experimental-initial-corrupt-check", "true"},
+		{"feature-gates", "InitialCorruptCheck=true"},
+		{"feature-gates", "NoSuchGate=true"},
+		{"auto-compaction-mode", "hourly"},
+		{"auto-compaction-retention", "8"},
+		{"tls-min-version", "1.2"},
+		{"cipher-suites", "AES256-SHA"},
+		{"heartbeat-interval", "500"},
+		{"election-timeout", "60000"},
+		{"log-outputs", "/var/log/etcd/etcd.log"},
+		{"wal-dir", "/proc/wal"},
+		{"grpc-keepalive-interval", "2h"},
+		{"discovery-srv", "example.invalid"},
+		{"auth-token", "jwt"},
+		{"listen-metrics-urls", "http://0.0.0.0:2380"},
 	} {
 		all = append(all, spoil{name: s.name + " is " + s.value, names: []string{s.name, variableOf(s.name)}, do: changed(s.name, s.value)})
 	}
