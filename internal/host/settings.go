@@ -57,10 +57,13 @@ type Setting struct {
 // String says what is set and where, without the value.
 func (s Setting) String() string { return s.Written + " (" + s.Origin.String() + ")" }
 
+// Hidden stands for a value that is not shown.
+const Hidden = "a secret value"
+
 // Quoted returns the value for a message, unless it may be a secret.
 func (s Setting) Quoted() string {
 	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
-		return "its value"
+		return Hidden
 	}
 	return config.Quote(s.Value)
 }
@@ -70,6 +73,8 @@ type Settings struct {
 	All []Setting // in the order in which a later one replaces an earlier one
 	// Partial says that there may be more, so that nothing follows from what is missing.
 	Partial bool
+	// Proxies are the variables that send its requests to peers through a proxy, or keep them from it.
+	Proxies []Word
 }
 
 // NewSettings returns the settings in the arguments and the environment of etcd. If they name a
@@ -80,6 +85,9 @@ func NewSettings(args, environment []Word) Settings {
 	var s Settings
 	for _, v := range environment {
 		variable, value, _ := strings.Cut(v.Text, "=")
+		if slices.Contains([]string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}, strings.ToUpper(variable)) {
+			s.Proxies = append(s.Proxies, v)
+		}
 		if name, ok := strings.CutPrefix(variable, "ETCD_"); ok {
 			if name == strings.ToUpper(name) {
 				name = strings.ToLower(name)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"golang.org/x/net/http/httpproxy"
 )
 
 // ListenFlags name the addresses at which etcd listens, in the order in which it opens them.
@@ -97,4 +99,25 @@ func Texts(urls []URL) (texts []string) {
 	}
 	slices.Sort(texts)
 	return texts
+}
+
+// ProxyFor returns the variable, without its value, through whose proxy etcd would send a request to a peer.
+func (s Settings) ProxyFor(peer URL) (_ Word, proxied bool) {
+	variable := func(name string) (found Word) { // In Go, the upper case wins.
+		for _, spelling := range []string{strings.ToLower(name), name} {
+			for _, v := range s.Proxies {
+				if strings.HasPrefix(v.Text, spelling+"=") && v.Text != spelling+"=" {
+					found = v
+				}
+			}
+		}
+		return found
+	}
+
+	proxy, except := variable(strings.ToUpper(peer.Scheme)+"_PROXY"), variable("NO_PROXY")
+	name, address, _ := strings.Cut(proxy.Text, "=")
+	_, exceptions, _ := strings.Cut(except.Text, "=")
+	choose := (&httpproxy.Config{HTTPProxy: address, HTTPSProxy: address, NoProxy: exceptions}).ProxyFunc()
+	chosen, err := choose(&url.URL{Scheme: peer.Scheme, Host: net.JoinHostPort(peer.Host, peer.Port)})
+	return Word{Text: name, Origin: proxy.Origin}, err == nil && chosen != nil && !except.Unresolved
 }

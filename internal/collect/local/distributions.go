@@ -56,9 +56,10 @@ func (s service) option(names ...string) (value string) {
 
 // rancher is a server of k3s or RKE2, which share their code for etcd.
 type rancher struct {
-	unit    *unit // nil if there is none
-	dataDir string
-	options map[string]string
+	unit        *unit // nil if there is none
+	dataDir     string
+	options     map[string]string
+	environment variables
 
 	etcdArgs map[string]host.Origin
 	changed  time.Time // when one of its files last did
@@ -67,7 +68,7 @@ type rancher struct {
 // rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
 func (m *machine) rancherOf(name platform.Name) rancher {
 	u, s := m.unitOf(string(name), "server")
-	r := rancher{unit: u, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
+	r := rancher{unit: u, environment: s.environment, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
 
 	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")
 	for _, file := range append([]string{config}, glob(config+".d/*.y*ml")...) {
@@ -156,6 +157,7 @@ func (m *machine) findRancher(name platform.Name) {
 			"--trusted-ca-file="+tls+"server-ca.crt", "--cert-file="+tls+"server-client.crt", "--key-file="+tls+"server-client.key")
 		c.Settings.Partial = true
 	}
+	c.Settings.Proxies = host.NewSettings(nil, r.environment).Proxies
 	if p := m.k3sServer(); p != nil && name == platform.K3s {
 		c.run(p, c.Settings)
 	}

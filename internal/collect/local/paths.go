@@ -154,7 +154,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bo
 		keys[i].Origin = cmp.Or(c.written[key.Name], key.Origin)
 	}
 
-	*s = host.Settings{All: slices.Concat(s.All, keys), Partial: text == nil || err != nil}
+	s.All, s.Partial = slices.Concat(s.All, keys), text == nil || err != nil
 	return file, true
 }
 

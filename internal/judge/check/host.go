@@ -27,11 +27,14 @@ const (
 	DataDiskMissing     ID = "data_disk_missing"
 	CertificateUnusable ID = "certificate_unusable"
 
-	AdvertisedNotServed ID = "advertised_not_served"
-	SettingIgnored      ID = "setting_ignored"
-	SettingsChanged     ID = "settings_changed"
-	PeerURLChanged      ID = "peer_url_changed"
-	DataOnWrongDisk     ID = "data_on_wrong_disk"
+	MemberWaitsForPeers   ID = "member_waits_for_peers"
+	PeersThroughProxy     ID = "peers_through_proxy"
+	InitialClusterIgnored ID = "initial_cluster_ignored"
+	AdvertisedNotServed   ID = "advertised_not_served"
+	SettingIgnored        ID = "setting_ignored"
+	SettingsChanged       ID = "settings_changed"
+	PeerURLChanged        ID = "peer_url_changed"
+	DataOnWrongDisk       ID = "data_on_wrong_disk"
 )
 
 var onHostOnly = []Source{Host}
@@ -63,6 +66,21 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: CertificateUnusable, Meaning: "A certificate of a member is out of date, lacks its address, or is not for its purpose.", Needs: onHostOnly,
 		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new one. etcd reads it again for each connection."),
 		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
+	},
+	{
+		ID: MemberWaitsForPeers, Meaning: "A member of this host runs, and serves no client, as it does after a start until it has a quorum.", Needs: onHostOnly,
+		Runbook: "EtcdQuorumLost", Explains: []ID{Unreachable, CauseUnknown}, Steps: startThePeers,
+	},
+	{
+		ID: PeersThroughProxy, Meaning: "The environment of a member sends its requests to peers through a proxy.", Needs: onHostOnly,
+		Explains: slices.Concat(whenStopped, []ID{JoinPeersUnreachable, MemberWaitsForPeers, QuorumUnknown, PartitionSuspected}),
+		Steps:    fixed("Add the addresses of all members to NO_PROXY, on each of them, and restart them."),
+	},
+	{
+		ID: InitialClusterIgnored, Meaning: "A member has the data of another cluster than the one in its --initial-cluster.", Needs: onHostOnly,
+		Runbook: "EtcdClusterIDMismatch",
+		Steps: fixed("If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
+			"If that cluster runs already, add the member there first. Otherwise, correct the flag."),
 	},
 	{
 		ID: AdvertisedNotServed, Meaning: "A member tells others an address of its host at which it does not listen.", Needs: onHostOnly,
@@ -127,7 +145,19 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		func(site platform.Site) []string { return slices.Concat(site.Resume(), site.Status()) })}
 }
 
-// onThisHost returns the only member of this host with that label; nil if there is none.
+func startThePeers(s *Situation, f Finding) []display.Step {
+	dir := "DIR"
+	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
+		dir = display.ShellQuote(m.Data.OnHost)
+	}
+
+	return []display.Step{
+		s.lookAtMember("Start the other members, also one that was added and has never run: none can be removed without a quorum. On their hosts:"),
+		display.Do("If they cannot be started, this prints how to go on without them. It changes nothing:", s.ctl("repair quorum --data-dir="+dir)),
+	}
+}
+
+// onThisHost returns the member of this host with that label; nil if there is none.
 func (s *Situation) onThisHost(label string) *host.Member {
 	if s.Host == nil {
 		return nil

@@ -20,11 +20,58 @@ func (in *inspection) checkAddresses() {
 		in.checkAdvertised()
 	}
 
-	if in.Data.HasLog {
+	in.checkProxy()
+
+	switch {
+	case in.Data.HasLog && !in.checkStoredCluster():
+	case in.Data.HasLog:
 		in.checkStoredPeerURLs()
-	} else if in.Process == nil && in.Data.Unchecked == "" {
+	case in.Process == nil && in.Data.Unchecked == "":
 		in.checkInitialCluster()
 	}
+}
+
+// initialPeers returns the URLs of the other members in --initial-cluster, by their names.
+func (in *inspection) initialPeers() (names []string, urls []host.URL) {
+	initial := in.Settings.InitialCluster()
+	for _, name := range slices.Sorted(maps.Keys(initial)) {
+		if u, err := host.ParseURL(initial[name][0]); err == nil && name != in.Settings.Value("name") && len(initial) > 1 {
+			names, urls = append(names, name), append(urls, u)
+		}
+	}
+	return names, urls
+}
+
+func (in *inspection) checkProxy() {
+	does := stopsPeers
+	if !in.runs() {
+		does = mayStop
+	}
+
+	_, peers := in.initialPeers()
+	for _, peer := range peers {
+		if variable, proxied := in.Settings.ProxyFor(peer); proxied && !peer.Unix() {
+			in.add(PeersThroughProxy, does, nil, "%s (%v) sends its requests for %s to a proxy, because NO_PROXY lacks that address", variable.Text, variable.Origin, peer)
+			return
+		}
+	}
+}
+
+// checkStoredCluster returns false if the member is alone, although it was told to begin with others. A package
+// that starts etcd before it is configured leaves such data.
+func (in *inspection) checkStoredCluster() bool {
+	members := in.Data.Stored.V.Members
+	if in.live != nil {
+		members = in.list
+	}
+
+	others, _ := in.initialPeers()
+	if len(members) != 1 || len(others) == 0 {
+		return true
+	}
+	in.add(InitialClusterIgnored, stopsNothing, nil, "it is a cluster of its own, without %s. %s has the data of an earlier start, so etcd ignores %v",
+		display.List(others), in.Data.OnHost, in.Settings.Get("initial-cluster"))
+	return false
 }
 
 func (in *inspection) checkSockets() {

@@ -44,5 +44,5 @@ func runningWith(s host.Setting) string {
 	if s.Value == "" {
 		return "without it"
 	}
-	return "with " + strings.Replace(s.Quoted(), "its value", "another value", 1)
+	return "with " + strings.Replace(s.Quoted(), host.Hidden, "another one", 1)
 }

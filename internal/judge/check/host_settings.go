@@ -1,6 +1,7 @@
 package check
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -128,6 +129,9 @@ func (in *inspection) hint(s host.Setting) string {
 
 func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.minor()) }
 
+// directive matches the beginning of a line of a unit.
+var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
+
 // checkCommandLine returns false after an argument at which etcd would stop, because the rest may be misread.
 func (in *inspection) checkCommandLine() bool {
 	newer := in.Version != "" && in.minor() == ""
@@ -136,7 +140,10 @@ func (in *inspection) checkCommandLine() bool {
 	for _, s := range in.Settings.All {
 		_, variableToo := in.variable(s.Name)
 		switch {
-		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch:
+		case s.Form == host.Operand && len(in.flaws) == before && directive.MatchString(s.Value):
+			in.reject(FlagUnknown, s, "Remove the backslash from the end of the line before that one",
+				"the line before %v ends with a backslash, so %s has become an argument of etcd", s.Origin, directive.FindString(s.Value))
+		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch && wrongType(s, host.Switch) == "":
 			in.reject(FlagUnknown, s, "Join them with =", "the value of %v follows a space, but a switch takes it only after =", previous)
 		case s.Form == host.Operand && len(in.flaws) == before:
 			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))

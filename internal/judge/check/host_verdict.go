@@ -89,24 +89,16 @@ func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
 	return ""
 }
 
-// OnHost returns the verdict with what this host shows, and with the findings of logs.
-func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding) Health {
+// OnHost returns the verdict with what this host shows, and with the findings of logs. voters is what these have.
+func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cluster.Opt[int]) Health {
 	var first, last []Finding
 	var blind *Finding
 	for _, m := range here.Members {
 		in := inspect(here, m, e)
 		certain, rest := in.findings(e)
-		for _, l := range logged { // The log leaves no doubt about what was only possible.
-			confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
-			if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
-				certain, rest = append(certain, rest[i]), slices.Delete(slices.Clone(rest), i, i+1)
-			}
-		}
-		certain, logged = withoutRepeats(certain, logged)
-		for i, f := range logged {
-			if f.Member == in.label() && f.ID.Has(LosesData) && m.Data.OnHost != "" {
-				logged[i].Figures = append(slices.Clip(f.Figures), "Its data is in "+m.Data.OnHost+".")
-			}
+		certain, rest, logged = in.besideLog(certain, rest, logged)
+		if len(certain) == 0 {
+			rest = append(rest, in.waitsForPeers(e, logged, voters)...)
 		}
 
 		first, last = append(first, certain...), append(last, rest...)
@@ -135,6 +127,48 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding) Health {
 	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
 	return h.With()
+}
+
+// besideLog joins the findings about a member with those of its log.
+func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Finding) {
+	logged = slices.Clone(logged)
+	if !in.runs() { // What systemd says about its end, and what it remarked while it ran, would only hide the cause.
+		logged = slices.DeleteFunc(logged, func(f Finding) bool { return f.ID.Check().Subject == ClientErrors || f.Severity == cluster.Info })
+	}
+
+	for i, l := range logged {
+		if l.Member == in.label() && l.ID.Has(LosesData) && in.Data.OnHost != "" {
+			logged[i].Figures = append(slices.Clip(l.Figures), "Its data is in "+in.Data.OnHost+".")
+		}
+
+		// The log leaves no doubt about what was only possible.
+		confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
+		if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
+			certain, rest = append(certain, rest[i]), slices.Delete(slices.Clone(rest), i, i+1)
+		}
+	}
+
+	certain, logged = withoutRepeats(certain, logged)
+	return certain, rest, logged
+}
+
+// waitsForPeers returns a finding for a member that accepts connections and answers none. etcd opens its ports at its
+// start, but serves only when it has announced itself through raft.
+func (in *inspection) waitsForPeers(e *Evidence, logged []Finding, voters cluster.Opt[int]) []Finding {
+	others, _ := in.initialPeers()
+	size := voters.Or(len(others) + 1)
+	if in.Process == nil || in.Foreign || size < 2 || e.Verdict.Up || !allFailWith(e.Verdict.Failed, cluster.ReasonTimeout) {
+		return nil
+	}
+
+	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
+	f.Text = fmt.Sprintf("Member %s runs, but answers no client. Its cluster has %d voting members, so it probably waits for a quorum.", in.label(), size)
+	for _, l := range logged {
+		if l.ID.Check().Subject == ClientErrors && len(l.Figures) > 0 {
+			f.Figures = append(f.Figures, l.Figures[0])
+		}
+	}
+	return []Finding{f}
 }
 
 // unheard reports whether no member has answered, be it only because it rejects our certificate.

@@ -103,7 +103,7 @@ func New(in Input) Report {
 	}
 	health := v.Health.With(more...)
 	if in.Host != nil {
-		health, r.Host = v.Health.OnHost(in.Host, e, more), hostOf(in)
+		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
 

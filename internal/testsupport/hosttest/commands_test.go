@@ -2,12 +2,14 @@ package hosttest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestOnlyLocalLetsACommandWrite(t *testing.T) {
@@ -18,7 +20,6 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 	m.expect(diagnose, 0, "Found node-a (kubeadm, "+manifest+")", "with "+pki+"healthcheck-client.crt")
 	m.expect("etcd-monitor ctl --command-timeout=1s put a b", 1, "add --local")
 	m.expect("etcd-monitor benchmark write --ops=10 --dial-timeout=1s", 1, "add --local")
-	m.expect("timeout 2 etcd-monitor serve || true", 0, "add --local")
 	m.expect("etcd-monitor ctl --local get a --count-only -w fields", 0, `"Count" : 0`)
 
 	m.expect("etcd-monitor ctl --local put a b && etcd-monitor ctl --local get a", 0, "a\nb\n")
@@ -28,11 +29,11 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 	m.expect("cd /run/private; etcd-monitor ctl --local snapshot save b.db && etcd-monitor ctl --local snapshot restore b.db", 0, "mv "+manifest+" /root", "!systemctl")
 
 	m.Run("etcd-monitor render config --local --storage.path=/run/history.db >/run/monitor.yml; etcd-monitor check config /run/monitor.yml")
-	for port, how := range map[string]string{"8081": "--local", "8082": "--config.file=/run/monitor.yml"} {
-		m.Run(fmt.Sprintf("etcd-monitor serve %s --web.listen-address=127.0.0.1:%s >/run/%[2]s.log 2>&1 &", how, port))
-		etcdtest.Eventually(t, time.Minute, how+" sees a quorum", func() bool {
-			log, _ := m.Try("cat /run/" + port + ".log")
-			return strings.Contains(log, "quorum=true")
+	for how, logs := range map[string]string{"": "add --local", "--local": "quorum=true", "--config.file=/run/monitor.yml": "quorum=true"} {
+		m.Run(fmt.Sprintf("etcd-monitor serve %s --web.listen-address=127.0.0.1:0 >/run/serve%d.log 2>&1 &", how, len(how)))
+		etcdtest.Eventually(t, time.Minute, "serve "+how+" logs "+logs, func() bool {
+			log, _ := m.Try(fmt.Sprintf("cat /run/serve%d.log", len(how)))
+			return strings.Contains(log, logs)
 		})
 	}
 
@@ -47,7 +48,7 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 	t.Parallel()
 	m := usual(t, staticPod)
-	m.background("etcd --name=plain --data-dir=/run/plain", "2379")
+	m.launch("etcd --name=plain --data-dir=/run/plain", "2379")
 
 	m.expect(diagnose, 0, "default is healthy", "also has the member node-a", "etcd (process", "127.0.0.1:2379, which it needs")
 	if all := diagnoseAll(t, m.Machine); len(all) != 1 || all[0].Cluster != "default" {
@@ -89,6 +90,7 @@ func TestASecondClusterIsJudgedToo(t *testing.T) {
 
 // TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
 func TestAMemberOfThreeComesBack(t *testing.T) {
+	suite.Long(t, "replaces a member twice")
 	t.Parallel()
 	m := usual(t, variables)
 	initial := "node-a=https://" + Address + ":2380,b=https://" + Address + ":3380,c=https://" + Address + ":4380"
@@ -163,4 +165,25 @@ func (m *member) joins() {
 	m.comesUp()
 	etcdtest.Eventually(m.t, time.Minute, "the replacement ends", func() bool { _, code := m.Try("pgrep -x etcd-monitor"); return code != 0 })
 	m.Run("rm /run/replace")
+}
+
+func TestAMemberThatDoesNotJoin(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	m.comesUp()
+	m.stop()
+
+	// It was started once before it was told of the other.
+	m.set("initial-cluster", m.get("initial-cluster")+",b=https://127.0.0.2:2380")
+	m.write()
+	m.comesUp()
+	m.expect(diagnose, 0, "it is a cluster of its own, without b", "!critical")
+
+	m.stop()
+	m.Run("rm -r " + dataDir + "/member " + Journal)
+	m.start()
+	etcdtest.Eventually(t, time.Minute, "it listens", func() bool { return strings.Contains(m.Run("ss -ltn"), ":2381 ") })
+	if d := m.diagnose(); d.Health != "unhealthy" || !slices.ContainsFunc(d.Findings, func(f check.Finding) bool { return f.ID == check.MemberWaitsForPeers }) {
+		t.Error(d)
+	}
 }

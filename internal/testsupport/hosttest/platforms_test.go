@@ -64,7 +64,7 @@ func TestK3s(t *testing.T) {
 
 	// etcd ignores --name beside its file, and the argument lets it pass for the server.
 	config := m.rancher("/var/lib/k3s")
-	m.background("ln -s /usr/local/sbin/etcd /run/k3s-server; /run/k3s-server --config-file="+config+" --name server", "2381")
+	m.launch("ln -s /usr/local/sbin/etcd /run/k3s-server; /run/k3s-server --config-file="+config+" --name server", "2381")
 	m.expect(diagnose, 0, "node-a-1f2e3d4c (k3s", "with /var/lib/k3s/server/tls/etcd/client.crt", "!NOT CHECKED", "!setting_ignored")
 	m.expect("cd /run/private; etcd-monitor ctl --local snapshot save b.db; etcd-monitor ctl --local snapshot restore b.db", 0,
 		"k3s server --data-dir=/var/lib/k3s --cluster-reset --cluster-reset-restore-path=/run/private/b.db --etcd-s3=false", "mv /var/lib/k3s/server/db ", "never been run", "!etcdutl snapshot restore b.db")
@@ -96,7 +96,7 @@ func TestRKE2(t *testing.T) {
 	m.Run("cd " + dir + "/server; chown -R etcd db/etcd tls/etcd/server-*")
 
 	// The container does not pass through the directories above its mounts.
-	m.background("setpriv --reuid=etcd --regid=etcd --clear-groups etcd --config-file="+config, "2381")
+	m.launch("setpriv --reuid=etcd --regid=etcd --clear-groups etcd --config-file="+config, "2381")
 	etcdtest.Eventually(t, time.Minute, "it serves", func() bool { _, code := m.Try(m.client() + "get a"); return code == 0 })
 	m.Run("chmod 700 " + dir + "/server/db")
 	m.expect(diagnose, 0, "(RKE2, ", "tls/etcd/client.crt", "!will not start")
@@ -114,7 +114,7 @@ func TestK0s(t *testing.T) {
 	m.Run("mkdir -p " + pki + "; cp -r /run/private/pki " + pki + "etcd; install -d -o etcd -m 700 /var/lib/k0s/etcd; cd " + pki +
 		"; for end in crt key; do mv etcd/healthcheck-client.$end apiserver-etcd-client.$end; done")
 
-	m.background("setpriv --reuid=etcd --regid=0 --clear-groups etcd --name=node-a --data-dir=/var/lib/k0s/etcd --listen-client-urls=https://127.0.0.1:2379 "+
+	m.launch("setpriv --reuid=etcd --regid=0 --clear-groups etcd --name=node-a --data-dir=/var/lib/k0s/etcd --listen-client-urls=https://127.0.0.1:2379 "+
 		"--advertise-client-urls=https://127.0.0.1:2379"+fmt.Sprintf(tlsFlags, pki+"etcd/ca.crt", pki+"etcd/server.crt", pki+"etcd/server.key"), "2379")
 	m.expect(diagnose, 0, "node-a (k0s", "apiserver-etcd-client.crt", "!settings_changed")
 
@@ -133,7 +133,7 @@ func TestMicroK8s(t *testing.T) {
 		fmt.Sprintf(tlsFlags, "${SNAP_DATA}/certs/ca.crt", "${SNAP_DATA}/certs/server.crt", "${SNAP_DATA}/certs/server.key")
 	m.Write(snap+"/7/args/etcd", strings.ReplaceAll(args, " ", "\n")+"\n")
 
-	m.background("SNAP_COMMON="+snap+"/common SNAP_DATA="+snap+"/7 DEFAULT_INTERFACE_IP_ADDR="+Address+"; etcd "+args, "12379")
+	m.launch("SNAP_COMMON="+snap+"/common SNAP_DATA="+snap+"/7 DEFAULT_INTERFACE_IP_ADDR="+Address+"; etcd "+args, "12379")
 	m.expect(diagnose, 0, "(MicroK8s, ", "https://127.0.0.1:12379", "!settings_changed")
 
 	m.kill("etcd")
@@ -159,7 +159,7 @@ func TestOpenShift(t *testing.T) {
 		`"volumes":[{"name":"certs","hostPath":{"path":%q}},{"name":"data","hostPath":{"path":"/var/lib/etcd","type":""}}]}}`, script, Address, inside, onHost))
 
 	m.Write("/run/container.sh", "mount --bind "+onHost+" "+inside+"\n"+command)
-	m.background("ETCD_DATA_DIR="+dataDir+" NODE_node_a_ETCD_NAME=node-a NODE_node_a_IP="+Address+" unshare --mount sh /run/container.sh", "2379")
+	m.launch("ETCD_DATA_DIR="+dataDir+" NODE_node_a_ETCD_NAME=node-a NODE_node_a_IP="+Address+" unshare --mount sh /run/container.sh", "2379")
 	m.expect(diagnose, 0, "node-a (OpenShift", "with "+onHost, "!warning")
 
 	m.kill("etcd")
@@ -209,14 +209,16 @@ func TestFlawsOfDefinitions(t *testing.T) {
 		},
 		variables: {
 			"rm /etc/etcd.env": "its file of variables /etc/etcd.env is missing",
-			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                             "has https, but key-file is not set",
-			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                `is "3 # three"`,
-			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                  "mount " + dataDir,
-			drop("User=nobody-here"):                                                                                        "has no user nobody-here",
-			drop("ExecStart=/usr/local/sbin/etcd"):                                                                          "a second ExecStart=",
-			drop(`ExecStart=\nExecStart=/opt/etcd`):                                                                         "/opt/etcd is missing",
-			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --name a`):                                                     "both --name (" + dropIn + ":3) and ETCD_NAME",
-			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --auto-tls false`):                                             "a switch takes it only after =",
+			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "has https, but key-file is not set",
+			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                                    `is "3 # three"`,
+			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                                      "mount " + dataDir,
+			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --pre-vote \\\nRestart=always`):                                                    "ends with a backslash, so Restart= has become",
+			"echo HTTPS_PROXY=http://127.0.0.1:1 >>/etc/etcd.env; sed -i 's|^ETCD_INITIAL_CLUSTER=|&b=https://192.0.2.11:2380,|' /etc/etcd.env": "NO_PROXY lacks that address",
+			drop("User=nobody-here"):                                            "has no user nobody-here",
+			drop("ExecStart=/usr/local/sbin/etcd"):                              "a second ExecStart=",
+			drop(`ExecStart=\nExecStart=/opt/etcd`):                             "/opt/etcd is missing",
+			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --name a`):         "both --name (" + dropIn + ":3) and ETCD_NAME",
+			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --auto-tls false`): "a switch takes it only after =",
 			drop(`ExecStart=\nExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/local/sbin/etcd --name=\\"${ETCD_NAME}\\""`): "and ETCD_NAME",
 		},
 	} {

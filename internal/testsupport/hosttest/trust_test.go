@@ -17,6 +17,13 @@ func (m *member) background(command, port string) {
 	etcdtest.Eventually(m.t, time.Minute, "it listens", func() bool { return strings.Contains(m.Run("ss -ltn"), ":"+port+" ") })
 }
 
+// launch starts an etcd of one member, and waits until it serves.
+func (m *member) launch(command, port string) {
+	m.t.Helper()
+	m.background(command, port)
+	etcdtest.Eventually(m.t, time.Minute, "it serves", func() bool { return strings.Contains(m.Read("/run/background.log"), "serving client traffic") })
+}
+
 // expect runs a command, and checks its exit code, and what it says and, after !, does not say.
 func (m *member) expect(command string, code int, texts ...string) string {
 	m.t.Helper()
@@ -73,7 +80,7 @@ func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
 	other, err := etcdtest.NewCA(t.TempDir(), "other")
 	etcdtest.OK(t, err)
 	m.issue(other, "bob", etcdtest.Cert{Hosts: []string{"127.0.0.1"}})
-	m.background(asBob+"etcd"+ofBob+"--listen-client-urls=https://127.0.0.1:3379 --advertise-client-urls=https://127.0.0.1:3379 "+
+	m.launch(asBob+"etcd"+ofBob+"--listen-client-urls=https://127.0.0.1:3379 --advertise-client-urls=https://127.0.0.1:3379 "+
 		"--client-cert-auth --trusted-ca-file="+pki+"ca.crt --cert-file="+pki+"bob.crt --key-file="+pki+"bob.key", "3379")
 	m.expect(diagnose, 5, "no_accepted_certificate", "!healthcheck", "!/proc/self")
 
@@ -89,7 +96,7 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 	// Whatever is sent to the other host arrives at a listener of this machine, which counts it.
 	m.Run("ip route add local 198.51.100.0/24 dev lo")
 	m.background("etcd-monitor --endpoints=127.0.0.1:1 --web.listen-address=198.51.100.1:4000", "4000")
-	m.background(asBob+"etcd --name='$(reboot)' --data-dir=/run/bob/data --listen-peer-urls=http://127.0.0.1:3380 --listen-client-urls=http://127.0.0.1:3379 "+
+	m.launch(asBob+"etcd --name='$(reboot)' --data-dir=/run/bob/data --listen-peer-urls=http://127.0.0.1:3380 --listen-client-urls=http://127.0.0.1:3379 "+
 		"--advertise-client-urls=http://198.51.100.1:4000 --initial-advertise-peer-urls=https://198.51.100.1:4000 --log-outputs='/run/bob/run curl,stderr'", "3379")
 	m.Run("rm '/run/bob/run curl'; mkdir -m 555 '/run/bob/run curl'")
 
