@@ -213,9 +213,12 @@ func TestRecoverFromSurvivor(t *testing.T) {
 	s := newSite(t, etcdtest.Binary(t, "3.5"))
 	revision := s.fill()
 	s.lose(1, 2)
-	printed := s.run(0, "etcd-monitor ctl --endpoints="+strings.Join(s.urls[:], ",")+" repair quorum --member-data-dir='data of etcd'")
-	s.kubeadm(printed)
-	s.recoverFromFirst(printed)
+	repair := "etcd-monitor ctl --endpoints=" + strings.Join(s.urls[:], ",") + " repair quorum --member-data-dir='data of etcd'"
+	s.kubeadm(s.run(0, repair+" --platform=kubeadm"))
+	if words := s.run(0, "ETCD_MONITOR_PLATFORM= "+repair); strings.Contains(words, "systemctl") || !strings.Contains(words, "# Stop etcd") {
+		t.Errorf("for an unknown platform:\n%s", words)
+	}
+	s.recoverFromFirst(s.run(0, repair))
 	s.check(revision)
 }
 

@@ -54,6 +54,8 @@ func (d *document) merge(o Overrides) {
 	for _, k := range keys {
 		text, origin := d.valueOutsideFile(k, o)
 		switch {
+		case origin.Source > InFile && d.hasClusterList() && k.path == "etcd.platform": // Several clusters can share one.
+			d.set(byPath["clusters[].platform"], text, origin)
 		case origin.Source > InFile && d.hasClusterList() && strings.HasPrefix(k.path, "etcd."):
 			d.fail(origin, k.path, "applies to a single cluster, but %s has a list of clusters", d.file)
 		case origin.Source > Default || text != "":

@@ -123,6 +123,7 @@ type Path struct {
 
 // Refusal is a file or directory that the user of etcd may not use as etcd needs it.
 type Refusal struct {
+	User  User
 	Path  string // on the host
 	Owner string
 	Mode  fs.FileMode
@@ -213,8 +214,8 @@ func (m *Member) Describe() string {
 	}
 
 	text := m.Name() + " (process " + strconv.Itoa(m.Process.PID)
-	if m.Foreign {
-		text += " of the user " + m.User.V.Name
+	if user, known := m.User.Get(); m.Foreign && known {
+		text += " of the user " + user.Name
 	}
 	if m.InContainer {
 		text += ", in a container"
@@ -236,7 +237,7 @@ func (m *Member) Paths() (all []Path) {
 
 // Voters returns the size of its cluster as its data has it.
 func (m *Member) Voters() cluster.Opt[int] {
-	voters := slices.DeleteFunc(slices.Clone(m.Data.Stored.V.Members), func(l cluster.ListedMember) bool { return l.IsLearner })
+	voters := slices.DeleteFunc(slices.Clone(m.Data.Stored.Or(Stored{}).Members), func(l cluster.ListedMember) bool { return l.IsLearner })
 	return cluster.Opt[int]{V: len(voters), OK: len(voters) > 0}
 }
 

@@ -49,7 +49,7 @@ func withoutCluster(when bool) cli.NoEffect {
 func withoutConfiguration(files ...string) cli.NoEffect {
 	return cli.NoEffect{
 		When:  !slices.ContainsFunc(files, config.IsObjectAddress),
-		Flags: "config.file cluster",
+		Flags: "config.file cluster local platform",
 		Why:   "a backup on disk is read without the configuration",
 	}
 }

@@ -34,7 +34,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"snapshot check":   {"a.db", "work-dir min-free no-record"},
 	"snapshot status":  {"a.db", "work-dir min-free"},
 	"snapshot diff":    {"a.db a.db", "work-dir min-free keys prefix"},
-	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes"},
+	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes config.file cluster platform local"},
 	"census":           {"", "since work-dir min-free push live"},
 	"undelete":         {"key --dry-run", "dry-run yes prefix from rev deletion without-lease force namespace resource name etcd-prefix work-dir min-free"},
 	"cas":              {"key old new", "absent prev-revision command-timeout"},
@@ -55,6 +55,7 @@ func ctlLab(t *testing.T) {
 // flagSamples are values other than the default, for the global flags that do not take 20.
 var flagSamples = map[string]string{
 	"endpoints": "127.0.0.1:2", "user": "ann:hunter2", "discovery-srv": "a.invalid", "dial-timeout": "20s", "command-timeout": "20s",
+	"platform": "k3s",
 }
 
 // sampleOf returns a global flag with a value other than its default.
@@ -113,6 +114,9 @@ func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
 		new(target).addFlags(cmd)
 		for i, f := range cmd.Model().Flags {
 			if f.Name == "write-out" || (cli.NoEffect{Flags: row.reads}).Covers(f.Name) { // see TestFormatsOfCtl
+				continue
+			}
+			if f.Name == "local" && connects { // It would look at this machine, so package hosttest tries it on one of its own.
 				continue
 			}
 			flag := sampleOf(f)

@@ -39,7 +39,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
 	above, _ := filepath.EvalSymlinks(existingAbove(d.OnHost)) // It exists.
-	if disk, readOnly, err := spaceAt(above, c.User.V.ID == 0); err == nil {
+	if disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0); err == nil {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
 		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
 	}

@@ -151,7 +151,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		}
 
 		c.findContainerLog()
-		return &c.Member, asUser(c.User.V, c.process.path("root"), c.process.path("cwd"), look)
+		return &c.Member, asUser(c.process.user, c.process.path("root"), c.process.path("cwd"), look)
 	})
 	if err != nil {
 		return &plain, err

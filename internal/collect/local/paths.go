@@ -17,6 +17,9 @@ import (
 // confined reports whether we look at the member from within its root directory, as its user.
 func (c *candidate) confined() bool { return c.Foreign || c.InContainer }
 
+// userOrRoot takes a user who is not known for root: nobody else is then believed, and no space is taken to be reserved.
+func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
+
 // locate returns where we find a path of the member's settings, and the volume that has it. The path is "" if
 // none has. Outside of a pod, the volume is the root directory.
 func (c *candidate) locate(name string) (string, volume) {
@@ -115,7 +118,7 @@ func (m *machine) refusal(user host.User, base string, needed []need) *host.Refu
 		return nil
 	}
 	owner, _, _ := ownerOf(info)
-	return &host.Refusal{Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}
+	return &host.Refusal{User: user, Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}
 }
 
 // readConfigFiles adds the keys of the configuration file to the settings of the next start and of the process.
@@ -143,7 +146,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bo
 
 	// Its keys are all that counts, so it no longer matters what else we could not see.
 	file, text := m.fileOf(c, setting.Value)
-	if why := m.accounts.otherWriter(file.OnHost, c.User.V); !c.confined() && text != nil && why != "" {
+	if why := m.accounts.otherWriter(file.OnHost, c.userOrRoot()); !c.confined() && text != nil && why != "" {
 		file.Unchecked, text = why, nil
 	}
 	keys, err := host.Keys(setting.Value, text)

@@ -118,7 +118,7 @@ func (m *machine) addUnit(u *unit, s service, program string, settings host.Sett
 	c.Site = platform.Site{Name: platformOfUnit(s), Unit: u.name}
 	c.Prepared = len(u.service["ExecStartPre"])+len(u.service["StateDirectory"]) > 0
 	m.findUser(c, u)
-	if !m.trusts(c.User.V, s.files...) {
+	if !m.trusts(c.userOrRoot(), s.files...) {
 		return nil
 	}
 

@@ -60,7 +60,7 @@ func (in *inspection) checkProxy() {
 // checkStoredCluster returns false if the member is alone, although it was told to begin with others. A package
 // that starts etcd before it is configured leaves such data.
 func (in *inspection) checkStoredCluster() bool {
-	members := in.Data.Stored.V.Members
+	members := in.Data.Stored.Or(host.Stored{}).Members
 	if in.live != nil {
 		members = in.list
 	}
@@ -210,7 +210,8 @@ func (in *inspection) checkInitialCluster() {
 // checkStoredPeerURLs compares with the member list, or with the copy of it in the data of a member that does not run.
 func (in *inspection) checkStoredPeerURLs() {
 	own, set := in.Settings.Lookup("initial-advertise-peer-urls")
-	listed := cluster.Listed(in.Data.Stored.V.Members, in.Data.Stored.V.ID)
+	stored := in.Data.Stored.Or(host.Stored{})
+	listed := cluster.Listed(stored.Members, stored.ID)
 	if in.live != nil {
 		listed = cluster.Listed(in.list, in.live.ID)
 	}

@@ -20,6 +20,7 @@ const (
 
 func (in *inspection) checkData(liveClusters []cluster.ID) {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
+	disk, known := d.Disk.Get()
 	dir := display.ShellQuote(d.OnHost)
 	unlessPrepared := stopsStart
 	if in.Prepared {
@@ -40,17 +41,17 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Name the directory that has member/"), "%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
 		in.add(DataDirUnusable, stopsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
-	case d.ReadOnlyDisk:
+	case known && d.ReadOnlyDisk:
 		in.add(DiskError, stopsStart, do("See why the kernel has made it so. If the disk is sound, make it writable:",
-			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(d.Disk.V.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, d.Disk.V.MountPoint)
+			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
-		in.add(FileAccessDenied, unlessPrepared, in.grant(d.Path, ""), "it may not reach %s, its %v: %s", d.OnHost, setting, in.refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""), "it may not reach %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.Refused != nil && d.Missing:
-		create := "install -d -m 700 -o " + display.ShellQuote(in.User.V.Name) + " " + dir
+		create := "install -d -m 700 -o " + display.ShellQuote(d.Refused.User.Name) + " " + dir
 		in.add(FileAccessDenied, unlessPrepared, do("If the member has had data, correct the path or mount its disk. Otherwise, create the directory:", create),
-			"%s, its %v, is missing, and it may not create that: %s", d.OnHost, setting, in.refused(d.Refused))
+			"%s, its %v, is missing, and it may not create that: %s", d.OnHost, setting, refused(d.Refused))
 	case d.Refused != nil:
-		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, in.refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock, without end.
 		in.add(DataDirLocked, stopsClient, do("Stop that process. This shows what it is:", "ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy)),
 			"process %d has locked the database in %s", d.LockedBy, d.OnHost)
@@ -69,7 +70,7 @@ func (in *inspection) grantData(setting host.Setting) []display.Step {
 		return in.edit(setting, "That directory has other files, and none of etcd. Name the right one")
 	}
 
-	owner, dir := display.ShellQuote(in.User.V.Name)+":"+strconv.Itoa(in.User.V.Group), display.ShellQuote(d.OnHost)
+	owner, dir := display.ShellQuote(d.Refused.User.Name)+":"+strconv.Itoa(d.Refused.User.Group), display.ShellQuote(d.OnHost)
 	commands := []string{"chown " + owner + " " + dir, "chmod u+rwx " + dir}
 	if d.HasMember {
 		below := display.ShellQuote(d.OnHost + "/member")

@@ -56,7 +56,7 @@ func (in *inspection) checkFiles() {
 	case log.NoDirectory && !in.Prepared && !in.Settings.On("enable-log-rotation"):
 		in.add(LoggingInvalid, stopsStart, do("Create that directory, for the user of etcd."), "the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, in.grant(log.Path, "rwX"), "it may not write %s, its %v: %s", log.Name, setting, in.refused(log.Refused))
+		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"), "it may not write %s, its %v: %s", log.Name, setting, refused(log.Refused))
 	}
 }
 
@@ -68,7 +68,7 @@ func (in *inspection) checkWALDir() {
 		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", dir.Name, setting)
 	case dir.Missing && dir.Refused != nil && !in.Prepared:
 		in.add(FileAccessDenied, stopsStart, in.edit(setting, "Mount its disk, or name a directory within one that belongs to the user of etcd,"),
-			"%s, its %v, is missing, and it may not create that: %s", dir.OnHost, setting, in.refused(dir.Refused))
+			"%s, its %v, is missing, and it may not create that: %s", dir.OnHost, setting, refused(dir.Refused))
 	case !in.Data.HasLog && in.Data.HasMember:
 		in.add(DataDirUnusable, mayStop, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
 			"%s, its %v, has no log, although %s has data", dir.OnHost, setting, in.Data.OnHost)
@@ -131,28 +131,28 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 	case file.Missing:
 		in.add(id, does, in.edit(setting, "Put that file back, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
-		in.add(FileAccessDenied, does, in.grant(file.Path, "r"), "it may not read %s, its %v: %s", file.OnHost, setting, in.refused(file.Refused))
+		in.add(FileAccessDenied, does, grant(file.Path, "r"), "it may not read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
 	default:
 		return true
 	}
 	return false
 }
 
-func (in *inspection) refused(r *host.Refusal) string {
-	return "it runs as the user " + in.User.V.Name + ", and " + r.Path + " belongs to " + r.Owner + ", with the mode " + octal(r.Mode)
+func refused(r *host.Refusal) string {
+	return "it runs as the user " + r.User.Name + ", and " + r.Path + " belongs to " + r.Owner + ", with the mode " + octal(r.Mode)
 }
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
 
 // grant returns the step that gives the user of etcd these permissions. What is not etcd's by its path may be
 // in use by other programs, and keeps its owner.
-func (in *inspection) grant(p host.Path, permissions string) []display.Step {
-	user, at := display.ShellQuote(in.User.V.Name), display.ShellQuote(p.Refused.Path)
+func grant(p host.Path, permissions string) []display.Step {
+	user, at := display.ShellQuote(p.Refused.User.Name), display.ShellQuote(p.Refused.Path)
 	switch own := strings.Contains(p.Refused.Path, "etcd"); {
 	case p.Missing && !p.Refused.Above:
 		return do("Give the user of etcd a directory of its own for that file.")
 	case p.Refused.Above && own:
-		return do("Let the user of etcd pass through that directory:", "chgrp "+strconv.Itoa(in.User.V.Group)+" "+at, "chmod g+x "+at)
+		return do("Let the user of etcd pass through that directory:", "chgrp "+strconv.Itoa(p.Refused.User.Group)+" "+at, "chmod g+x "+at)
 	case own:
 		return do("Give that file to the user of etcd:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
 	case p.Refused.Above:

@@ -51,8 +51,9 @@ func (in *inspection) add(id ID, does effect, mend []display.Step, format string
 // inspect runs the detectors in the order in which etcd would meet the flaws.
 func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 	in := &inspection{Member: m, here: here, now: e.Now, list: e.Verdict.List}
+	stored, read := m.Data.Stored.Get()
 	for _, listed := range e.Verdict.List {
-		if listed.Name == m.InUse().Value("name") && listed.Name != "" || listed.ID == m.Data.Stored.V.ID {
+		if listed.Name == m.InUse().Value("name") && listed.Name != "" || read && listed.ID == stored.ID {
 			in.live = e.Verdict.Member(listed.ID)
 		}
 	}

@@ -51,7 +51,7 @@ func TestHistoryAfterRestart(t *testing.T) {
 	path := ""
 	const curve = "/api/v1/metrics/history?metric=member_db_size_bytes&source="
 	var first float64
-	var connected string
+	var connected, kind string
 	t.Run("the first", func(t *testing.T) {
 		s := start(t, e.Endpoints(), keeping, func(o *Options) { path = o.Storage.Path })
 		etcdtest.Eventually(t, time.Minute, "three points", func() bool {
@@ -62,7 +62,8 @@ func TestHistoryAfterRestart(t *testing.T) {
 			first = k.Series[0].Points[0][0]
 			return true
 		})
-		connected = answerTo[happened](t, s, "/api/v1/events").Events[0].ID
+		events := answerTo[happened](t, s, "/api/v1/events").Events
+		connected, kind = events[len(events)-1].ID, events[len(events)-1].Type
 	})
 	s := start(t, e.Endpoints(), keeping, func(o *Options) { o.Storage.Path = path })
 	for _, source := range []string{"memory", "storage"} {
@@ -71,8 +72,17 @@ func TestHistoryAfterRestart(t *testing.T) {
 			return len(k.Series) == 1 && k.Series[0].Points[0][0] <= first && (k.Source == "memory") == (source == "memory")
 		})
 	}
+
+	// A busy machine adds events of other types, such as a stall.
+	var ids []string
+	defer func() { t.Logf("the events of the type %s are %q, of which %s is from before", kind, ids, connected) }()
 	etcdtest.Eventually(t, time.Minute, "both events", func() bool {
-		events := answerTo[happened](t, s, "/api/v1/events").Events
-		return len(events) == 2 && events[1].ID == connected && events[0].Type == events[1].Type
+		ids = nil
+		for _, event := range answerTo[happened](t, s, "/api/v1/events").Events {
+			if event.Type == kind {
+				ids = append(ids, event.ID)
+			}
+		}
+		return len(ids) == 2 && ids[1] == connected
 	})
 }

@@ -36,7 +36,7 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 		switch m := h.Members[0]; {
 		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
 			return nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
-		case m.Connection.Endpoint == "" && len(m.Data.Stored.V.Members) < 2:
+		case m.Connection.Endpoint == "" && m.Voters().Or(0) < 2:
 			return nil, "", fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
 			return nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
