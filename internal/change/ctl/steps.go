@@ -133,6 +133,9 @@ func (t *target) site(ctx context.Context, paths ...string) (platform.Site, erro
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
+	if t.output == "json" { // A guess would change the data directory in commands that scripts run unread.
+		return c.Site, nil
+	}
 	return c.SiteOf(append(paths, t.cacert, t.cert)...), nil
 }
 
