@@ -260,6 +260,8 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 		}
 
 		if h := r.hosts[name]; h != nil {
+			h.Claim(&v.Verdict)
+			in.Config.Site = h.siteOr(in.Config.Site)
 			if len(r.logged.Members) > 0 { // The user has named the log.
 				h.read = h.Members
 			}

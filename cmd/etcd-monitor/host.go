@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -46,7 +47,9 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		if there != nil && base.Site.Name == "" {
 			base.Site = there.Site
 		}
-		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: {Host: only, ctl: ctl}}
+
+		byName := map[string]*onHost{base.Name: {Host: only, ctl: ctl}}
+		return withStoppedPeers(ctx, file.WithClusters([]config.Cluster{base}), byName), byName
 	}
 	if len(hosts) == 0 {
 		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
@@ -68,13 +71,13 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 	return withStoppedPeers(ctx, file.WithClusters(clusters), byName), byName
 }
 
-// withStoppedPeers adds the endpoints of the other members at which nothing listens. From anywhere else, an address
+// withStoppedPeers adds the endpoints of the other members that do not answer. From anywhere else, an address
 // that we have only discovered may be of another network, and proves nothing. From the host of a member, it does.
 func withStoppedPeers(ctx context.Context, file *config.File, hosts map[string]*onHost) *config.File {
 	clusters := file.Clusters()
 	trusted := func(c config.Cluster) bool {
 		h := hosts[c.Name]
-		return !h.nothingRuns() && !h.Members[0].Foreign && !h.Members[0].InContainer
+		return len(h.Members) > 0 && !h.nothingRuns() && !h.Members[0].Foreign && !h.Members[0].InContainer
 	}
 	if !slices.ContainsFunc(clusters, trusted) {
 		return file
@@ -92,14 +95,39 @@ func withStoppedPeers(ctx context.Context, file *config.File, hosts map[string]*
 	defer cancel()
 	for _, v := range slices.Concat(monitor.Views(ctx), monitor.Views(ctx)) {
 		c := &clusters[slices.IndexFunc(clusters, func(c config.Cluster) bool { return c.Name == v.Verdict.Cluster })]
-		for _, f := range v.Verdict.Failed {
-			silent := f.Failure.Reason == cluster.ReasonRefused || f.Failure.Reason == cluster.ReasonUnreachable
-			if m := memberLabelled(&v.Verdict, f.Member); trusted(*c) && silent && m != nil && !m.Up.OK && !slices.Contains(c.Endpoints, f.Endpoint) {
-				c.Endpoints = append(c.Endpoints, f.Endpoint)
+
+		// The default endpoint gets further ones only if there is no other way to see a lost quorum.
+		if !trusted(*c) || !c.DiscoverMembers || !hosts[c.Name].found && cluster.IsTrue(v.Verdict.HasQuorum) {
+			continue
+		}
+		for _, endpoint := range silentPeers(&v.Verdict) {
+			if !slices.Contains(c.Endpoints, endpoint) {
+				c.Endpoints = append(c.Endpoints, endpoint)
 			}
 		}
 	}
 	return file.WithClusters(clusters)
+}
+
+// silentPeers returns the endpoints of the members whose state is unknown, and at which nothing listens. While no quorum
+// is confirmed, it returns those of all such members: a round then waits for its read, and has not come to ask them.
+func silentPeers(v *cluster.Verdict) (endpoints []string) {
+	if !cluster.IsTrue(v.HasQuorum) {
+		for _, listed := range v.List {
+			if m := v.Member(listed.ID); m != nil && !m.Up.OK {
+				endpoints = append(endpoints, host.ClientEndpoint(listed.ClientURLs)...)
+			}
+		}
+		return endpoints
+	}
+
+	for _, f := range v.Failed {
+		silent := f.Failure.Reason == cluster.ReasonRefused || f.Failure.Reason == cluster.ReasonUnreachable
+		if m := memberLabelled(v, f.Member); silent && m != nil && !m.Up.OK {
+			endpoints = append(endpoints, f.Endpoint)
+		}
+	}
+	return endpoints
 }
 
 func memberLabelled(v *cluster.Verdict, label string) *cluster.Member {
@@ -123,6 +151,16 @@ func (h *onHost) nothingRuns() bool {
 		return h.NoEtcd != "" || len(h.Denied) > 0
 	}
 	return !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil })
+}
+
+// siteOr returns the given site if its platform is known, and otherwise that of a member here that has one.
+func (h *onHost) siteOr(given platform.Site) platform.Site {
+	for _, m := range h.Members {
+		if !given.Known() && m.Site.Known() && !m.Foreign {
+			return m.Site
+		}
+	}
+	return given
 }
 
 // needsThePeers reports whether it is worth waiting for the other members: if the cause is not certain yet, or if
@@ -177,7 +215,7 @@ func logOf(ctx context.Context, analysis *logs.Analysis, amount local.Amount, me
 
 	report, err := analysis.Report()
 	if err != nil {
-		return logs.Report{}, errors.New("it has no line of etcd")
+		return logs.Report{}, cmp.Or(failure, errors.New("it has no line of etcd"))
 	}
 	return report, failure
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -127,6 +128,37 @@ func (h *Host) Running(member *Member) *Host {
 	return chosen
 }
 
+// Claim moves those stopped members from Others to Members that the cluster has in its list, and misses. Without that
+// list, they may be left over from an earlier time.
+func (h *Host) Claim(v *cluster.Verdict) {
+	missed := func(m *Member) bool {
+		own := Texts(m.Settings.URLs("initial-advertise-peer-urls"))
+		return m.Process == nil && len(own) > 0 && slices.ContainsFunc(v.List, func(listed cluster.ListedMember) bool {
+			live := v.Member(listed.ID)
+			return listed.Name == m.Name() && slices.Contains(listed.PeerURLs, own[0]) && live != nil && !cluster.IsTrue(live.Up)
+		})
+	}
+
+	for _, m := range h.Others {
+		if missed(m) {
+			h.Members = append(h.Members, m)
+		}
+	}
+	h.Others = slices.DeleteFunc(slices.Clone(h.Others), missed)
+}
+
+// ClientEndpoint returns the first of the URLs that a member advertises which can lead to it from here, or none.
+// A link-local address is left out, because the metadata service of a cloud has one.
+func ClientEndpoint(advertised []string) []string {
+	for _, text := range advertised {
+		u, err := ParseURL(text)
+		if socket, _ := u.Socket(); err == nil && !u.Unix() && !socket.Addr().IsUnspecified() && !socket.Addr().IsLinkLocalUnicast() {
+			return []string{u.String()}
+		}
+	}
+	return nil
+}
+
 // Reach returns a cluster with the way to the members of each host. The first keeps its name.
 func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
 	for i, h := range hosts {
@@ -209,19 +241,10 @@ func Printable(c config.Cluster) config.Cluster {
 // peers returns where the other members of a stopped member serve clients. Whether they have a quorum decides
 // what is to be done. Before its first start, they are taken to use the same scheme and port.
 func (m *Member) peers() (endpoints []string) {
-	add := func(u URL) {
-		if socket, _ := u.Socket(); !u.Unix() && !socket.Addr().IsUnspecified() {
-			endpoints = withNew(endpoints, u.String())
-		}
-	}
-
 	stored, known := m.Data.Stored.Get()
 	for _, other := range stored.Members {
-		for _, text := range other.ClientURLs {
-			if u, err := ParseURL(text); err == nil && other.ID != stored.ID && other.Name != m.Settings.Value("name") {
-				add(u)
-				break
-			}
+		if other.ID != stored.ID && other.Name != m.Settings.Value("name") {
+			endpoints = withNew(endpoints, ClientEndpoint(other.ClientURLs)...)
 		}
 	}
 
@@ -234,7 +257,8 @@ func (m *Member) peers() (endpoints []string) {
 	for _, name := range slices.Sorted(maps.Keys(initial)) {
 		u, err := ParseURL(initial[name][0])
 		if err == nil && len(initial) > 1 && name != m.Settings.Value("name") && !slices.Contains(here, u) {
-			add(URL{Scheme: own.Scheme, Host: u.Host, Port: own.Port})
+			guess := URL{Scheme: own.Scheme, Host: u.Host, Port: own.Port}
+			endpoints = withNew(endpoints, ClientEndpoint([]string{guess.String()})...)
 		}
 	}
 	return endpoints

@@ -51,6 +51,9 @@ type User struct {
 
 // Member is an etcd of this host, whether it runs or not.
 type Member struct {
+	// Notes are sentences on what could not be checked of it.
+	Notes []string
+
 	Site platform.Site
 	// Definition is the unit, manifest or file from which it is started; "" if there is only a process.
 	Definition string

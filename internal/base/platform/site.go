@@ -15,6 +15,8 @@ import (
 type Site struct {
 	Name                    Name
 	Unit, Manifest, DataDir string
+	// ConfigFile is etcd's --config-file. With one, etcd ignores all flags and variables.
+	ConfigFile string
 }
 
 // Hint belongs to steps that are printed for an unknown platform.
@@ -95,6 +97,11 @@ func (s Site) StartForced() (start, afterwards []string) {
 	switch p := s.Name.row(); {
 	case p.Manifest != "":
 		return s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`}), s.Start()
+	case p.Unit != "" && s.ConfigFile != "":
+		// The file may have the key already, with the value false, or from an earlier attempt.
+		file := display.ShellQuote(s.ConfigFile)
+		remove := "sed -i --follow-symlinks '/^force-new-cluster:/d' " + file
+		return slices.Concat([]string{remove, "sed -i --follow-symlinks '$a force-new-cluster: true' " + file}, s.StartAndWait(), []string{remove}), nil
 	case p.Unit != "":
 		return slices.Concat([]string{"systemctl set-environment " + variable + "=true"}, s.StartAndWait(),
 			[]string{"systemctl unset-environment " + variable}), nil

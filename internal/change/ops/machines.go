@@ -53,8 +53,8 @@ func Restart(text string, commands []string) ManualStep {
 // ForceNewCluster is [Restart] with --force-new-cluster for one start. The flag is taken away at the end
 // of the step that checks the result.
 func ForceNewCluster(text string, commands []string, check ManualStep) []ManualStep {
-	text += " If etcd reads its flags from a file (--config-file), it ignores the variable: " +
-		"add the line force-new-cluster: true to the file instead, and remove it after the start."
+	text += " If etcd reads its flags from a file (--config-file), it ignores variables, " +
+		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it."
 
 	return []ManualStep{
 		OnPlatform(text, func(site platform.Site) []string {

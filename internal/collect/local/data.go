@@ -42,6 +42,8 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	if disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0); err == nil {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
 		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
+	} else {
+		c.unchecked("The free space of its disk", err)
 	}
 	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
 		d.LockedBy = 0

@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,6 +17,13 @@ import (
 
 // confined reports whether we look at the member from within its root directory, as its user.
 func (c *candidate) confined() bool { return c.Foreign || c.InContainer }
+
+// unchecked notes what could not be looked at, once.
+func (c *candidate) unchecked(what string, err error) {
+	if note := fmt.Sprintf("%s could not be checked: %v.", what, err); !slices.Contains(c.Notes, note) {
+		c.Notes = append(c.Notes, note)
+	}
+}
 
 // userOrRoot takes a user who is not known for root: nobody else is then believed, and no space is taken to be reserved.
 func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
@@ -74,7 +82,10 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 	}
 
 	if user, known := c.User.Get(); known && user.ID != 0 && !c.confined() && len(needed) > 0 {
-		p.Refused = m.refusal(user, v.onHost, needed)
+		var err error
+		if p.Refused, err = m.refusal(user, v.onHost, needed); err != nil {
+			c.unchecked("The permissions of its user", err)
+		}
 	}
 	return p
 }
@@ -87,11 +98,11 @@ func existingAbove(path string) string {
 }
 
 // refusal asks the kernel, as the user, so that access lists count, too. It returns the first file or directory
-// that lacks a permission; nil if none does, or if only root could tell.
-func (m *machine) refusal(user host.User, base string, needed []need) *host.Refusal {
+// that lacks a permission; nil if none does.
+func (m *machine) refusal(user host.User, base string, needed []need) (*host.Refusal, error) {
 	start, release, err := anchor(base)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer release()
 	denied := func(path string, permissions uint32) bool {
@@ -100,7 +111,7 @@ func (m *machine) refusal(user host.User, base string, needed []need) *host.Refu
 	}
 
 	refused, above := "", false
-	_ = asUser(user, "", "", func() {
+	err = asUser(user, "", "", func() {
 		for _, n := range needed {
 			if !denied(n.path, n.permissions) {
 				continue
@@ -112,13 +123,16 @@ func (m *machine) refusal(user host.User, base string, needed []need) *host.Refu
 			return
 		}
 	})
+	if err != nil || refused == "" {
+		return nil, err
+	}
 
 	info, err := os.Stat(refused)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	owner, _, _ := ownerOf(info)
-	return &host.Refusal{User: user, Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}
+	return &host.Refusal{User: user, Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}, nil
 }
 
 // readConfigFiles adds the keys of the configuration file to the settings of the next start and of the process.
@@ -126,6 +140,9 @@ func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
+		if !c.Generated && !c.confined() {
+			c.Site.ConfigFile = file.OnHost
+		}
 	}
 	if c.Process == nil {
 		return

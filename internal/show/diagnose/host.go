@@ -46,6 +46,9 @@ func hostOf(in Input) *Host {
 		if !m.Quotable() {
 			h.Notes = append(h.Notes, "The settings of "+m.Describe()+" were not checked: they have text that is not safe to show.")
 		}
+		for _, note := range m.Notes {
+			h.Notes = append(h.Notes, m.Name()+": "+note)
+		}
 		for _, p := range m.Paths() {
 			if p.Denied {
 				unread = append(unread, p.OnHost)

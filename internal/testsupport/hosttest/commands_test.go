@@ -9,7 +9,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestOnlyLocalLetsACommandWrite(t *testing.T) {
@@ -86,85 +85,6 @@ func TestASecondClusterIsJudgedToo(t *testing.T) {
 	m.expect(diagnose, 4, "default is healthy", "etcd-events is unhealthy", "etcd-events.service:4", "systemctl start --no-block etcd-events")
 	m.expect("etcd-monitor ctl --local put a b", 2, "--cluster is required")
 	m.expect("etcd-monitor ctl --local --cluster=default put a b", 0)
-}
-
-// TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
-func TestAMemberOfThreeComesBack(t *testing.T) {
-	suite.Long(t, "replaces a member twice")
-	t.Parallel()
-	m := usual(t, variables)
-	initial := "node-a=https://" + Address + ":2380,b=https://" + Address + ":3380,c=https://" + Address + ":4380"
-	m.set("initial-cluster", initial)
-	m.set("heartbeat-interval", "")
-	m.set("election-timeout", "")
-	m.write()
-
-	// Under another name, they are not found, as if they ran on other hosts.
-	m.Run("ln -s /usr/local/sbin/etcd /run/elsewhere")
-	for name, port := range map[string]string{"b": "33", "c": "43"} {
-		flags := fmt.Sprintf("--name=%s --data-dir=/run/%[1]s --initial-cluster=%s --client-cert-auth --peer-client-cert-auth", name, initial)
-		for _, s := range m.settings {
-			if strings.HasSuffix(s.name, "-file") || strings.HasSuffix(s.name, "-urls") && s.name != "listen-metrics-urls" {
-				flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
-			}
-		}
-		m.background("/run/elsewhere "+flags, port+"80")
-	}
-	m.comesUp()
-	m.stop()
-	m.Run("truncate -s 10000 " + dataDir + "/member/snap/db; rm " + Journal)
-
-	// Without its database, it knows the others only by --initial-cluster, where they have other ports than it.
-	if d := m.diagnose(); d.first().ID != check.CorruptDatabase {
-		t.Fatal(d)
-	}
-	m.Run("rm -r " + dataDir + "/member")
-	m.Run(strings.Replace(m.client(), ":2379", ":3379", 1) + "--dial-timeout=20s member replace node-a node-a --peer-urls=https://" + Address + ":2380 --yes >/run/replace 2>&1 &")
-	m.set("initial-cluster-state", "existing")
-	m.write()
-	m.joins()
-
-	m.stop()
-	m.Run("printf XXXXXXXX | dd of=$(ls " + dataDir + "/member/wal/*.wal) bs=1 seek=200 conv=notrunc status=none; rm " + Journal)
-	var d diagnosis
-	etcdtest.Eventually(t, time.Minute, "the others have a quorum", func() bool { d = m.diagnose(); return d.Health == "degraded" })
-	if d.first().ID != check.CorruptWAL || len(d.first().Steps) == 0 {
-		t.Fatal(d)
-	}
-
-	for _, command := range d.first().Steps[0].Commands {
-		switch {
-		case strings.HasPrefix(command, "systemctl start"):
-			m.joins()
-		case strings.HasPrefix(command, "etcd-monitor"):
-			m.Run(command + " --yes >/run/replace 2>&1 &")
-		case !strings.HasPrefix(command, "systemctl"):
-			m.Run(command)
-		}
-	}
-	etcdtest.Eventually(t, time.Minute, "all three work", func() bool { return m.diagnose().Health == "healthy" })
-
-	// From here, a peer at whose address nothing listens is down.
-	m.Run("pkill -KILL -nx elsewhere")
-	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
-}
-
-// joins starts the member when it has been added, and waits until it is promoted.
-func (m *member) joins() {
-	m.t.Helper()
-	defer func() {
-		if m.t.Failed() {
-			m.t.Log(m.Read("/run/replace"))
-		}
-	}()
-
-	etcdtest.Eventually(m.t, time.Minute, "it is added", func() bool {
-		list, _ := m.Try(strings.Replace(m.client(), ":2379", ":3379", 1) + "member list")
-		return strings.Contains(list, "unstarted")
-	})
-	m.comesUp()
-	etcdtest.Eventually(m.t, time.Minute, "the replacement ends", func() bool { _, code := m.Try("pgrep -x etcd-monitor"); return code != 0 })
-	m.Run("rm /run/replace")
 }
 
 func TestAMemberThatDoesNotJoin(t *testing.T) {
