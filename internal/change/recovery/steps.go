@@ -110,7 +110,7 @@ func (p *planner) fromSurvivor() {
 
 	if len(p.members()) != 1 || len(members) > 0 {
 		p.Steps = append(p.Steps, ops.Stop("On every other machine of the cluster than that of "+s.Member+
-			", stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir))
+			", and NOT on that one, stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir))
 	}
 
 	endpoints, note := p.endpointsOf(listed)
@@ -207,7 +207,7 @@ func (p *planner) addOthers(ctl string, members []backup.Member) {
 	}
 
 	for _, m := range members {
-		p.step("Add "+cluster.SafeLabel(m.Name)+" again. While the command waits, start the member on its old machine or a new one, "+
+		p.step("Add "+cluster.SafeLabel(m.Name)+" again. When the command says that it waits for you, start the member on its old machine or a new one, "+
 			"with the flags that the command prints.",
 			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
 	}

@@ -159,7 +159,7 @@ func (s *Situation) setAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	return slices.Concat(m.Site.Stop(), []string{platform.MoveAway(m.Site.DataDir), add, "# While that waits, give etcd the flags that it prints, and:"}, m.Site.Start())
+	return slices.Concat(m.Site.Stop(), []string{platform.MoveAway(m.Site.DataDir), add, "# When that says \"waiting for you\", give etcd the flags that it has printed, and in another terminal:"}, m.Site.Start())
 }
 
 func (s *Situation) peerURLsOf(label string) string {

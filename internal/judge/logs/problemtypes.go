@@ -88,7 +88,7 @@ var dataProblems = []problemType{
 	},
 	{
 		id: check.LostLog, level: etcdlog.Error, verb: doesNotStart,
-		text: "it has lost entries that it had confirmed, as when its data directory was emptied or replaced",
+		text: "it has lost entries that it had confirmed, as when its data directory was emptied or replaced, or its log was damaged",
 		phrases: []string{
 			"Was the raft log corrupted, truncated, or lost", "is out of range [", "conflict with committed entry", "missing log entry [",
 			"is out of bound lastindex", "unexpected committed entry index", "first index of committed entry", "need non-empty snapshot",

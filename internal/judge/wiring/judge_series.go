@@ -23,7 +23,7 @@ func (j *judgement) judgeSeries(set *setFacts) {
 
 	clusters := j.clustersOf(set)
 	if len(clusters) == 0 {
-		advice := "Add a job that scrapes them, or repair its targets and filters."
+		advice := "Add a job that scrapes them, or repair its targets and filters. If you have just added it, try again in a minute."
 		if set.name == rules.Native && j.site.Selector != "" {
 			advice += " The targets must match " + j.site.Selector + "."
 		}

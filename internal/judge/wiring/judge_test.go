@@ -240,7 +240,7 @@ func TestJudgeSeries(t *testing.T) {
 			version.Labels = with(version.Labels, labels{"server_version": "3.5.1"})
 		}},
 		{
-			name: "one of two clusters", codes: "series_missing", says: `lack series, set native: {cluster="prod"}` + "\n",
+			name: "one of two clusters", codes: "series_missing", says: `lack series, rule set native: {cluster="prod"}` + "\n",
 			change: func(f *facts) {
 				f.drop(ofNative, "process_")
 				f.scrape(ofNative, labels{"cluster": "whole"}, "b", 100)

@@ -171,6 +171,6 @@ func (p *page) perCluster(title string, clusters []Cluster, linesOf func(Cluster
 	}
 
 	for _, c := range firsts {
-		p.section(fmt.Sprintf("%s, set %s: %s", title, c.Set, some(names[key(c)])), linesOf(c))
+		p.section(fmt.Sprintf("%s, rule set %s: %s", title, c.Set, some(names[key(c)])), linesOf(c))
 	}
 }
