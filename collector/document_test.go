@@ -62,7 +62,7 @@ func document() string {
 	for _, l := range labelTables() {
 		fmt.Fprintf(&b, "### %s\n\n", l.title)
 		if l.families[0] == memberUnreachable || l.families[0] == quorumUnknown {
-			b.WriteString("[Troubleshooting](troubleshooting.md) explains what to do about each.\n\n")
+			b.WriteString("[Troubleshooting](troubleshooting.md) says how to go on.\n\n")
 		}
 		rows := [][]string{{"value", l.column}}
 		for _, v := range l.values {
@@ -225,12 +225,12 @@ func TestJobWithoutClustersServesTheRules(t *testing.T) {
 		}
 		return string(text)
 	}
-	_, names, _ := strings.Cut(read("../docs/performance.md"), `"name[]": [`)
+	_, names, _ := strings.Cut(read("../docs/tuning.md"), `"name[]": [`)
 	names, _, _ = strings.Cut(names, "]")
 	rules := read("../rules/etcd-monitor.rules.yml")
 	for _, f := range selfFamilies {
 		if strings.Contains(rules, f.name) && !strings.Contains(names, f.name) {
-			t.Errorf("the rules use %s, which the job in docs/performance.md does not request", f.name)
+			t.Errorf("the rules use %s, which the job in docs/tuning.md does not request", f.name)
 		}
 	}
 }

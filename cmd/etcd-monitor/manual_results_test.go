@@ -48,8 +48,8 @@ func TestManualExitCodes(t *testing.T) {
 		}
 	}
 
-	manualSays(t, "operations.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
-	manualSays(t, "operations.md", fmt.Sprintf("%d if there was not enough space to test it", ctl.ExitUntested))
+	manualSays(t, "ctl.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
+	manualSays(t, "ctl.md", fmt.Sprintf("%d if there was not enough space to test it", ctl.ExitUntested))
 	manualSays(t, "benchmarking.md", fmt.Sprintf("The exit code is %d if one of them is worse", exitMissed))
 }
 

@@ -42,19 +42,19 @@ type amRoute struct {
 	Routes   []*amRoute `yaml:"routes,omitempty"`
 }
 
-// TestManualWhoIsNotified compares the table in alerting.md with the routes that amtool
+// TestManualWhoIsNotified compares the table in notifications.md with the routes that amtool
 // chooses, for the bundled configuration and for every combination of channels.
 func TestManualWhoIsNotified(t *testing.T) {
 	routings := everyRouting(t)
 	file := joinRoutings(t, routings)
-	rows := manualTable(t, "alerting.md", "severity | channels | first notification after | repeated every")
+	rows := manualTable(t, "notifications.md", "severity | channels | first notification after | repeated every")
 	if len(rows) != len(config.Severities)+2 {
 		t.Fatalf("%d rows, want one for each severity, for none and for anything else", len(rows))
 	}
 	others := rows[len(rows)-1][1]
 
-	manualSays(t, "alerting.md", "If a severity has no channel, its alerts go to the one for anything else")
-	manualSays(t, "alerting.md", "wait for 90 seconds at every severity")
+	manualSays(t, "notifications.md", "If a severity has no channel, its alerts go to the one for anything else")
+	manualSays(t, "notifications.md", "wait for 90 seconds at every severity")
 	for _, row := range rows {
 		for _, origin := range []string{"exporter", "native"} {
 			severity, wait, repeat := row[0], row[2], row[3]
@@ -89,7 +89,7 @@ func TestManualWhoIsNotified(t *testing.T) {
 // TestManualPagerDutyAlone: render alertmanager warns if a severity reaches no person,
 // unless the configuration asks for that.
 func TestManualPagerDutyAlone(t *testing.T) {
-	manualSays(t, "alerting.md", "With PagerDuty alone, warnings and info reach only the console, and `render alertmanager` warns about that")
+	manualSays(t, "notifications.md", "With PagerDuty alone, warnings and info reach only the console, and `render alertmanager` warns about that")
 	for _, c := range []struct{ channels, more, want string }{
 		{"pagerduty console", "", "warning info"},
 		{"pagerduty console", "routes: {info: [console]}", "warning"},

@@ -2,7 +2,7 @@
 # latency probes, and a digest of each member's own metrics.
 global:
   scrape_interval: 15s
-  # 8s or more: docs/installation.md says why.
+  # 8s or more: docs/prometheus.md says why.
   scrape_timeout: 10s
   evaluation_interval: 10s
 

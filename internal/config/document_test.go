@@ -119,7 +119,7 @@ var chapters = []struct{ title, prefix, text string }{
 	{"Maintenance", "maintenance", "See [operations](operations.md)."},
 	{"Storage", "storage", ""},
 	{"Remediation", "remediation", "See [remedies](remedies.md)."},
-	{"Backups", "backup", "See [Operations](operations.md#backups) for how to create them and what is monitored."},
+	{"Backups", "backup", "See [Backups](backups.md) for how to create them and what is monitored."},
 	{"Features", "features", ""},
 	{"Other keys", "default_cluster", ""},
 }

@@ -12,7 +12,7 @@ import (
 // prometheusKeys describe the Prometheus that we stand in. The exporter and all that is rendered follow them.
 var prometheusKeys = []key{
 	{path: "prometheus", kind: kindSection, doc: "How your Prometheus labels things. Metrics, rules, routes and dashboards " +
-		"all follow this section. See [Your labels](alerting.md#your-labels)."},
+		"all follow this section. See [Your labels](fleet.md)."},
 	{
 		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: freeLabel, flag: "prometheus.cluster-label", atStart: true,
 		doc: "Label that names the etcd cluster. Choose another, such as `etcd_cluster`, if `cluster` already names the site.",

@@ -46,6 +46,9 @@ var (
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 	anchor  = regexp.MustCompile(`\b([\w/-]+\.md)#([\w-]+)`)
+
+	movedAnchor  = regexp.MustCompile(`<a id="([\w-]+)">`)
+	linkToManual = regexp.MustCompile(`\]\(\.\./([\w-]+\.md#[\w-]+)\)`)
 )
 
 // TestPromiseOfFiles: links and downloads of released versions keep working: files,
@@ -61,9 +64,7 @@ func TestPromiseOfFiles(t *testing.T) {
 			recorded.Add(path, "")
 		}
 		if filepath.Ext(path) == ".md" {
-			for _, section := range sections(read(t, path)) {
-				all.Add(path+"#"+section, "")
-			}
+			addSections(path, read(t, path), recorded, all)
 			return
 		}
 		if ext := filepath.Ext(path); ext == ".yml" || ext == ".go" && !strings.HasSuffix(path, "_test.go") {
@@ -85,6 +86,23 @@ func TestPromiseOfFiles(t *testing.T) {
 		}
 		return "is gone"
 	})
+}
+
+// addSections adds the anchors of a document to all. The links of a runbook to the manual are recorded, because
+// the released program serves them. A section that has moved leaves its anchor in the line that points to it.
+func addSections(path, text string, recorded, all promise.Offer) {
+	for _, section := range sections(text) {
+		all.Add(path+"#"+section, "")
+	}
+	for _, m := range movedAnchor.FindAllStringSubmatch(text, -1) {
+		recorded.Add(path+"#"+m[1], "")
+	}
+
+	if strings.HasPrefix(path, "docs/runbooks/") {
+		for _, m := range linkToManual.FindAllStringSubmatch(text, -1) {
+			recorded.Add("docs/"+m[1], "")
+		}
+	}
 }
 
 // addDashboards adds what links to dashboards contain.

@@ -81,7 +81,7 @@ func stepsOf(name Name) string {
 
 	restore, own := s.Restore("FILE")
 	if !own {
-		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Operations](operations.md).\n"
+		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Recovery](recovery.md) and [Operations](operations.md#members).\n"
 	}
 	recovery, _ := s.Recover()
 	replace, _ := s.Replace()

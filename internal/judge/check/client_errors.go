@@ -310,8 +310,8 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      ScrapeWithoutTLS,
 		Meaning: "Metrics were requested with http://, and the connection was closed without an answer: that port probably requires TLS.",
-		Steps: fixed("Use https:// with a client certificate, or the port of --listen-metrics-urls, which is 2381 on kubeadm. See \"Prometheus " +
-			"cannot scrape etcd\" in the manual's troubleshooting."),
+		Steps:   fixed("Use https:// with a client certificate, or the port of --listen-metrics-urls, which is 2381 on kubeadm."),
+		Runbook: "prometheus#scrape-etcd-itself",
 	},
 	{
 		ID: OtherTimeout, Runbook: "platforms", Steps: askFromClient,

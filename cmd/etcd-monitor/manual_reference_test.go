@@ -1,0 +1,89 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/commands.md")
+
+const commandsPreface = "# Commands\n\n" +
+	"This page lists every command with its arguments and flags. It is generated from the program's help by `make docs`. " +
+	"The flags of a command also apply to its subcommands. Flags that set a key, such as `--endpoints`, are in [Configuration](configuration.md).\n"
+
+// TestManualReferenceOfCommands compares docs/commands.md with what the program declares.
+func TestManualReferenceOfCommands(t *testing.T) {
+	const path = repo + "/docs/commands.md"
+	want := commandsDocument()
+	if *update {
+		write(t, path, want)
+	}
+
+	if fileText(t, path) != want {
+		t.Error("docs/commands.md is outdated: run go test ./cmd/etcd-monitor -run TestManualReference -update")
+	}
+}
+
+func commandsDocument() string {
+	var b strings.Builder
+	b.WriteString(commandsPreface)
+
+	// ctl parses its own command line, so the model of the program knows only its name.
+	own, ofEtcdctl := ctl.GlobalFlags()
+	global := slices.Concat(own, ofEtcdctl)
+	app, _ := newApp(io.Discard, io.Discard)
+	for _, c := range app.Model().Commands {
+		if c.Name == "ctl" {
+			c.Flags, c.Args, c.Commands = global, nil, ctl.Commands()
+		}
+		if c.Name != "help" {
+			describeCommand(&b, c, nil, "##")
+		}
+	}
+	return b.String()
+}
+
+// describeCommand writes the sections of a command and of its subcommands, which leave out the flags that they inherit.
+func describeCommand(b *strings.Builder, c *kingpin.CmdModel, inherited []*kingpin.FlagModel, heading string) {
+	if c.Hidden {
+		return
+	}
+	fmt.Fprintf(b, "\n%s %s\n\n%s\n", heading, c.FullCommand, asMarkdown(c.Help))
+
+	var rows []string
+	for _, a := range c.Args {
+		rows = append(rows, helpRow(strings.ToUpper(a.Name), a.Help, a.Default))
+	}
+	for _, f := range c.Flags {
+		repeated := slices.ContainsFunc(inherited, func(other *kingpin.FlagModel) bool { return other.Name == f.Name && other.Help == f.Help })
+		setsKey := slices.ContainsFunc(config.Flags(), func(k config.Flag) bool { return k.Name == f.Name && k.Help == f.Help })
+		if !f.Hidden && !repeated && !setsKey {
+			rows = append(rows, helpRow("--"+f.Name, f.Help, f.Default))
+		}
+	}
+	if len(rows) > 0 {
+		b.WriteString("\n| argument or flag | default | meaning |\n|---|---|---|\n" + strings.Join(rows, ""))
+	}
+
+	for _, sub := range c.Commands {
+		describeCommand(b, sub, slices.Concat(inherited, c.Flags), "###")
+	}
+}
+
+func helpRow(name, help string, defaults []string) string {
+	return fmt.Sprintf("| `%s` | %s | %s |\n", name, asMarkdown(strings.Join(defaults, ", ")), asMarkdown(help))
+}
+
+// asMarkdown keeps a help text on one line, and free of markup.
+func asMarkdown(text string) string {
+	return strings.NewReplacer("|", `\|`, "*", `\*`, "<", `\<`).Replace(strings.Join(strings.Fields(text), " "))
+}
