@@ -89,6 +89,46 @@ func TestReleaseDeb(t *testing.T) {
 	s.sh("dpkg --purge etcd-monitor && test -s /var/lib/etcd-monitor/history.db && ls /var/lib/etcd-backup/*.db")
 }
 
+// TestReleaseDebUpgradesTheLastRelease: the configuration, the enabled units and the history of the last release stay in use.
+func TestReleaseDebUpgradesTheLastRelease(t *testing.T) {
+	previous := os.Getenv("ETCD_MONITOR_PREVIOUS_DEB")
+	if previous == "" {
+		t.Skip("*** NOT TESTED: the upgrade, because ETCD_MONITOR_PREVIOUS_DEB does not name the package of the last release ***")
+	}
+
+	s := startServer(t, map[string]string{"srv/previous.deb": previous})
+	s.sh(`dpkg --install /srv/previous.deb && sed -i 's/^etcd:/&\n  name: earlier/' /etc/etcd-monitor/etcd-monitor.yml`)
+	s.sh("systemctl enable --now etcd-monitor etcd-backup.timer")
+	s.seesQuorum("earlier")
+
+	const export = "etcd-monitor export --config.file=/etc/etcd-monitor/etcd-monitor.yml"
+	var before string
+	etcdtest.Eventually(t, startLimit, "the last release stores history", func() bool {
+		before = s.sh(export)
+		return strings.Contains(before, `"earlier"`)
+	})
+	if strings.Contains(s.sh("etcd-monitor --version 2>&1"), "version "+ourVersion(t)+" ") {
+		t.Fatalf("%s has this version", previous)
+	}
+
+	// Without input, dpkg fails if it has to ask about the configuration.
+	s.sh("dpkg --install /srv/etcd-monitor.deb </dev/null && systemctl is-enabled etcd-monitor etcd-backup.timer")
+	s.sh(`"/proc/$(systemctl show --property=MainPID --value etcd-monitor)/exe" --version 2>&1 | grep 'version ` + ourVersion(t) + ` '`)
+	s.seesQuorum("earlier")
+
+	var after string
+	etcdtest.Eventually(t, startLimit, "this version adds to the history", func() bool {
+		after = s.sh(export)
+		return strings.Count(after, "\n") > strings.Count(before, "\n")
+	})
+	_, rows, _ := strings.Cut(before, "\n") // The first line describes the export.
+	for row := range strings.Lines(rows) {
+		if !strings.Contains(after, row) {
+			t.Errorf("the history has lost %s", row)
+		}
+	}
+}
+
 // The package takes over the flags and the history of a unit that was copied by hand, and whose user was a dynamic one.
 func TestReleaseDebAfterAManualInstallation(t *testing.T) {
 	released(t, debPattern)
