@@ -30,6 +30,8 @@ type onHost struct {
 	read  []*host.Member // whose logs these are
 }
 
+const localCtl = "etcd-monitor ctl --local"
+
 // lookAtHost returns the configuration with the clusters of this host, and what that shows of each, unless the
 // user has named an endpoint.
 func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.File, map[string]*onHost) {
@@ -49,7 +51,14 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		}
 
 		byName := map[string]*onHost{base.Name: {Host: only, ctl: ctl}}
-		return withStoppedPeers(ctx, file.WithClusters([]config.Cluster{base}), byName), byName
+		file = withStoppedPeers(ctx, file.WithClusters([]config.Cluster{base}), byName)
+
+		// Without a quorum, the steps need the unit and the files of the member, which only --local passes on.
+		withoutQuorum := len(file.Clusters()[0].Endpoints) > len(base.Endpoints)
+		if withoutQuorum && len(hosts) == 1 && slices.Contains(hosts[0].Members, there) && s.file == "" && !s.overridesConnection() {
+			byName[base.Name].ctl = localCtl
+		}
+		return file, byName
 	}
 	if len(hosts) == 0 {
 		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
@@ -61,7 +70,7 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		// --local knows the peers of a stopped member from its data, which the steps may move away.
 		m := h.Members[0]
 		if !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection() {
-			h.ctl = "etcd-monitor ctl --local"
+			h.ctl = localCtl
 			if len(clusters) > 1 {
 				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
 			}

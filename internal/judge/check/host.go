@@ -79,7 +79,8 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: InitialClusterIgnored, Meaning: "A member has the data of another cluster than the one in its --initial-cluster.", Needs: onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
-		Steps: fixed("If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
+		Steps: fixed("After a recovery from a lost quorum, this is expected: keep its data, and add the other members again. " +
+			"If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
 			"If that cluster runs already, add the member there first. Otherwise, correct the flag."),
 	},
 	{

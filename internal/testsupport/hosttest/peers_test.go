@@ -148,5 +148,6 @@ func TestStoppedMembersOfTheDefaultCluster(t *testing.T) {
 	m.expect(diagnose, 5, "systemctl start", "!not known what starts etcd")
 
 	m.Run("pkill -KILL -f 'etcd --name=[b]'")
-	m.expect(diagnose, 4, "quorum_lost")
+	m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")
+	m.expect("etcd-monitor ctl --local repair quorum", 0, "On a, keep a copy")
 }
