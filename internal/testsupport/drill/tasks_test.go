@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
@@ -152,7 +153,8 @@ var taskDrills = []Drill{{
 	Follows: []string{rollingRestart, "tasks#go-back-after-the-upgrade"},
 	Only:    []string{"3.6"},
 	Run: func(s *Site) {
-		s.Machine(1).Follow("tasks#go-back-after-the-upgrade")
+		// For some seconds after the first start, the data has the older format, and the command says to try again.
+		s.Machine(1).Repeat(s.Commands("tasks#go-back-after-the-upgrade")[0])
 		install(s, "3.5", s.Machines())
 		s.Recovered(3)
 	},
@@ -231,12 +233,13 @@ var taskDrills = []Drill{{
 		s.Shows(m1.Repeat("etcdctl --user=root:new get /shop/1"), Value)
 	},
 }, {
-	Name: "task: etcd's refusals are quoted as it words them",
+	Name: "task: explain knows etcd's refusals as it words them",
 	Run: func(s *Site) {
 		m1, m3 := s.Machine(1), s.Machine(3)
 		says := func(m *Machine, command, message string) {
-			s.Shows(s.page("tasks"), message)
-			s.Eventually(message, func(context.Context) error { return has(m.Try(command), message) })
+			var output string
+			s.Eventually(message, func(context.Context) error { output = m.Try(command); return has(output, message) })
+			explains(m, output, message)
 		}
 		says(m1, "head -c 1700000 /dev/zero | etcdctl put /large", "etcdserver: request is too large")
 		says(m1, "head -c 3000000 /dev/zero | etcdctl put /large", "trying to send message larger than max")
@@ -278,14 +281,38 @@ func install(s *Site, release string, machines []*Machine) {
 	}
 }
 
-// refusesToStart expects a message, which the manual must quote, when a stopped member is started
+// findingOf has the finding that explain must make of each message with which etcd refuses something.
+var findingOf = map[string]check.ID{
+	"etcdserver: request is too large":       check.RequestTooLarge,
+	"trying to send message larger than max": check.MessageTooLarge,
+	"too many operations in txn request":     check.TooManyOperations,
+	"Peer URLs already exists":               check.MemberExists,
+	"has already been bootstrapped":          check.AlreadyBootstrapped,
+	"unhealthy cluster":                      check.MemberChangeRejected,
+	"member count is unequal":                check.JoinListDiffers,
+	"too many learner members":               check.LearnerNotPromoted,
+	"invalid downgrade":                      check.EtcdOlderThanData,
+	"illegal v2store content":                check.V2Data,
+}
+
+// explains gives an output of etcd or etcdctl with that message to explain, as the manual says.
+func explains(m *Machine, output, message string) {
+	s, file := m.site, filepath.Join(m.site.T.TempDir(), "output.log")
+	s.T.Helper()
+	etcdtest.OK(s.T, os.WriteFile(file, []byte(output), 0o600))
+	s.Shows(m.Run("etcd-monitor explain "+file), "["+string(findingOf[message])+"]")
+}
+
+// refusesToStart expects a message, which explain must know, when a stopped member is started
 // with that release. Then it installs the site's release again.
 func refusesToStart(m *Machine, release, message string) {
 	s := m.site
-	s.Shows(s.page("tasks"), message)
 	etcdtest.OK(s.T, m.Use(etcdtest.Binary(s.T, release)))
 	m.Refused("systemctl start etcd")
-	s.Shows(m.Run("journalctl -u etcd"), message)
+
+	log := m.Run("journalctl -u etcd")
+	s.Shows(log, message)
+	explains(m, log, message)
 	etcdtest.OK(s.T, m.Use(etcdtest.Binary(s.T, s.Release)))
 }
 
