@@ -35,10 +35,13 @@ func TestResolutionsAreInThePast(t *testing.T) {
 // TestCommandsOfAlerts in cmd/etcd-monitor parses the commands.
 func TestCommandsAreThoseOfTheRunbooks(t *testing.T) {
 	const overview = "etcd-monitor diagnose" // The introduction to the runbooks begins with it.
+	code := regexp.MustCompile("(?s)```.*?```|`[^`]+`")
 	for _, r := range alertsForPeople(t) {
 		runbook := read(t, "../docs/runbooks/"+docs.RunbookName(r.Alert)+".md")
+		commands := strings.Join(code.FindAllString(runbook, -1), "\n")
+
 		for command := range strings.SplitSeq(either.ReplaceAllString(r.Annotations["command"], "$1\n$2"), "\n") {
-			known := strings.Contains(runbook, command) || command == overview && r.Labels["origin"] != "apiserver"
+			known := strings.Contains(commands, command) || command == overview && r.Labels["origin"] != "apiserver"
 			if !known || command == "" || strings.Contains(command, "{{") {
 				t.Errorf("%s: %q is not a command of its runbook", r.Alert, command)
 			}

@@ -176,7 +176,7 @@ groups:
           description: >-
             One in a hundred requests for a single object from the API server of {{ $labels.«cluster:» }} to etcd takes {{ $value | humanizeDuration }} or longer.
           resolved: 'The API server waited long for etcd cluster {{ $labels.«cluster:» }}.'
-          command: kubectl and controllers are slow. Controllers that cannot renew their leases in time restart.
+          command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
