@@ -87,6 +87,14 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 	return slices.DeleteFunc(keys, func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) }), nil
 }
 
+// TakesLines reports whether etcd would see a key in a line after the end of its configuration file. That is not
+// so in JSON, below indented keys, or after the end of the first document.
+func TakesLines(text []byte) bool {
+	const key = "appended"
+	keys, err := Keys("", slices.Concat(text, []byte("\n"+key+": true\n")))
+	return err == nil && len(keys) > 0 && keys[len(keys)-1].Name == key
+}
+
 // keyOf ignores the case of a key, as the package json does, through which etcd reads the file.
 func keyOf(file string, key, value *yaml.Node) Setting {
 	s := Setting{

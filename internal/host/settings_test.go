@@ -37,6 +37,24 @@ func TestWhichSettingCounts(t *testing.T) {
 	}
 }
 
+func TestWhichFilesTakeLines(t *testing.T) {
+	for text, want := range map[string]bool{
+		"":                        true,
+		"name: a":                 true,
+		"---\r\nname: a\r\n# end": true,
+		"peer-transport-security:\n  auto-tls: true\n": true,
+		`{"name": "a"}`:     false,
+		"{\n  name: a\n}\n": false,
+		"  name: a\n":       false,
+		"name: a\n...\n":    false,
+		"name: a\n---\n":    false,
+	} {
+		if got := TakesLines([]byte(text)); got != want {
+			t.Errorf("%q: got %t", text, got)
+		}
+	}
+}
+
 func FuzzSettings(f *testing.F) {
 	f.Add("--config-file f --name", "ETCD_NAME=a", "name: &a b\nclient-transport-security: {cert-file: *a}\ninitial-cluster: a=http://[::1]:1,b")
 

@@ -15,7 +15,7 @@ import (
 type Site struct {
 	Name                    Name
 	Unit, Manifest, DataDir string
-	// ConfigFile is etcd's --config-file. With one, etcd ignores all flags and variables.
+	// ConfigFile is etcd's --config-file, if a command can append a key to it. With one, etcd ignores all flags and variables.
 	ConfigFile string
 }
 

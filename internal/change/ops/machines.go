@@ -54,7 +54,8 @@ func Restart(text string, commands []string) ManualStep {
 // of the step that checks the result.
 func ForceNewCluster(text string, commands []string, check ManualStep) []ManualStep {
 	text += " If etcd reads its flags from a file (--config-file), it ignores variables, " +
-		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it."
+		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it. " +
+		"If the start fails, take the flag away all the same: at a later start, it would split the cluster."
 
 	return []ManualStep{
 		OnPlatform(text, func(site platform.Site) []string {

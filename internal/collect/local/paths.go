@@ -138,9 +138,9 @@ func (m *machine) refusal(user host.User, base string, needed []need) (*host.Ref
 // readConfigFiles adds the keys of the configuration file to the settings of the next start and of the process.
 func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
-	if file, ok := m.addKeys(c, &c.Settings); ok {
+	if file, text, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
-		if !c.Generated && !c.confined() {
+		if !c.Generated && !c.confined() && host.TakesLines(text) {
 			c.Site.ConfigFile = file.OnHost
 		}
 	}
@@ -148,17 +148,17 @@ func (m *machine) readConfigFiles(c *candidate) {
 		return
 	}
 
-	if file, ok := m.addKeys(c, &c.Process.Settings); ok && !c.Generated {
+	if file, _, ok := m.addKeys(c, &c.Process.Settings); ok && !c.Generated {
 		info, err := os.Stat(file.OnHost)
 		c.Process.FileChanged = err != nil || info.ModTime().Sub(c.Process.Started) > clockSlack && !c.Process.Started.IsZero()
 	}
 }
 
-func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bool) {
+func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content []byte, named bool) {
 	setting, named := s.ConfigFile()
 	if !named || setting.Unresolved {
 		s.Partial = s.Partial || named
-		return host.File{}, false
+		return host.File{}, nil, false
 	}
 
 	// Its keys are all that counts, so it no longer matters what else we could not see.
@@ -175,7 +175,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, named bo
 	}
 
 	s.All, s.Partial = slices.Concat(s.All, keys), text == nil || err != nil
-	return file, true
+	return file, text, true
 }
 
 // fileOf looks at a file that etcd reads, and returns its content; nil if we cannot read it.

@@ -1,10 +1,13 @@
 package hosttest
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -107,7 +110,14 @@ func TestTheLastMemberRecovers(t *testing.T) {
 		m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")
 	}
 
-	plan := m.expect("etcd-monitor ctl --local repair quorum", 0, "!ETCD_FORCE_NEW_CLUSTER")
+	// etcd also takes JSON, which is not valid with a line after its end.
+	const repair = "etcd-monitor ctl --local repair quorum"
+	asYAML := m.Read("/etc/etcd.yml")
+	m.Write("/etc/etcd.yml", jsonOf(t, asYAML))
+	m.expect(repair, 0, "!/etc/etcd.yml", "force-new-cluster: true")
+	m.Write("/etc/etcd.yml", asYAML)
+
+	plan := m.expect(repair, 0, "!ETCD_FORCE_NEW_CLUSTER", "If the start fails")
 	_, step, _ := strings.Cut(plan, "On node-a, keep a copy")
 	step, _, _ = strings.Cut(step, "\n\n")
 	for _, command := range strings.Split(step, "\n")[1:] {
@@ -123,6 +133,15 @@ func TestTheLastMemberRecovers(t *testing.T) {
 
 	m.expect("etcd-monitor ctl --local put new yes && etcd-monitor ctl --local get kept", 0, "kept\nyes\n")
 	m.expect("cat /etc/etcd.yml", 0, "!force-new-cluster")
+}
+
+func jsonOf(t *testing.T, text string) string {
+	t.Helper()
+	var keys map[string]any
+	etcdtest.OK(t, yaml.Unmarshal([]byte(text), &keys))
+	converted, err := json.MarshalIndent(keys, "", "  ")
+	etcdtest.OK(t, err)
+	return string(converted)
 }
 
 // TestStoppedMembersOfTheDefaultCluster has all members on one host, as a first trial does.
