@@ -55,12 +55,7 @@ func RunAsEtcdctl() {
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags, environ := flagsIn(args), os.Environ()
 	if t.unconfigured(environ) {
-		given := func(names ...string) bool {
-			return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableOf(name)) != "" })
-		}
-		if connects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
-			t.hintAtLocal(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
-		}
+		t.hintBeforeEtcdctl(ctx, args)
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
 
@@ -69,6 +64,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
+	t.hintBeforeEtcdctl(ctx, args)
 	if !t.hasOwnEndpoints {
 		if c, err = cli.WithEndpoints(ctx, c); err != nil {
 			return cli.Fail(stderr, err)
@@ -83,6 +79,18 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		fmt.Fprintln(stderr, "etcd-monitor: etcdctl does not support tls.server_name: the certificate must be valid for the endpoint's host")
 	}
 	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
+}
+
+// hintBeforeEtcdctl is hintAtLocal for a command line of etcdctl, whose flags and variables may name endpoints too.
+func (t *target) hintBeforeEtcdctl(ctx context.Context, args []string) {
+	flags := flagsIn(args)
+	given := func(names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableOf(name)) != "" })
+	}
+
+	if connects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
+		t.hintAtLocal(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
+	}
 }
 
 // connects reports whether a command line of etcdctl has a command that needs etcd.

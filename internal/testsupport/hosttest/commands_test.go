@@ -17,7 +17,9 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 	m.comesUp()
 
 	m.expect(diagnose, 0, "Found node-a (kubeadm, "+manifest+")", "with "+pki+"healthcheck-client.crt")
-	m.expect("etcd-monitor ctl --command-timeout=1s put a b", 1, "add --local")
+	for _, variables := range []string{`unset "${!ETCD_MONITOR_@}";`, "ETCD_MONITOR_MAX_DB_SIZE_MB=1"} {
+		m.expect(variables+" etcd-monitor ctl --command-timeout=1s put a b", 1, "add --local")
+	}
 	m.expect("etcd-monitor benchmark write --ops=10 --dial-timeout=1s", 1, "add --local")
 	m.expect("etcd-monitor ctl --local get a --count-only -w fields", 0, `"Count" : 0`)
 
