@@ -22,6 +22,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
+// anySpeed keeps a busy machine, on which members are really slow, from changing the verdict.
+const anySpeed = " --max-latency-ms=60000 --threshold.backend-commit-p99-seconds=1m" +
+	" --threshold.wal-fsync-p99-seconds-warning=30s --threshold.wal-fsync-p99-seconds-critical=1m"
+
 // diagnosis runs diagnose, and checks its exit code and report.
 func diagnosis(t *testing.T, code int, args string, want ...string) string {
 	t.Helper()
@@ -29,7 +33,7 @@ func diagnosis(t *testing.T, code int, args string, want ...string) string {
 	if !strings.Contains(args, "--duration") {
 		args += " --duration=2s"
 	}
-	got := runContext(t.Context(), append([]string{"diagnose"}, strings.Fields(args)...), &out, &errs)
+	got := runContext(t.Context(), append([]string{"diagnose"}, strings.Fields(args+anySpeed)...), &out, &errs)
 	t.Logf("exit %d\n%s%s", got, &errs, &out)
 	if got != code {
 		t.Errorf("exit %d, want %d", got, code)

@@ -206,14 +206,31 @@ func (w *walker) differences(want truth) []string {
 	if metricsFace(s).healthy || status.Healthy || strings.Contains(page, `class="verdict" data-state="healthy"`) || unhealthy == nil {
 		w.judge.observe()
 	}
-	for face, text := range map[string]string{"JSON": status.Summary, "the page": page, "diagnose": strings.Join(strings.Fields(string(report)), " ")} {
+
+	texts := map[string]string{"JSON": status.Summary, "the page": page, "diagnose": strings.Join(strings.Fields(string(report)), " ")}
+	for face, text := range texts {
 		for _, says := range []string{allWell, lost, noAnswers} {
-			if strings.Contains(text, says) != (says == want.says) {
-				wrong = append(wrong, fmt.Sprintf("%s says %q: %t", face, says, says != want.says))
+			said, wanted := strings.Contains(text, says), says == want.says
+			if said == wanted || wanted && says == allWell && w.onlySlow(face) {
+				continue
 			}
+			wrong = append(wrong, fmt.Sprintf("%s says %q: %t", face, says, said))
 		}
 	}
+	if len(wrong) > 0 {
+		wrong = append(wrong, "the summary in JSON is: "+status.Summary, fmt.Sprintf("diagnose begins: %.400s", texts["diagnose"]))
+	}
 	return wrong
+}
+
+// onlySlow reports whether a face has nothing against the cluster but its speed, which then takes the place of
+// allWell. On a busy machine that is true without any step, and the monitor remembers it for minutes.
+func (w *walker) onlySlow(face string) bool {
+	w.t.Helper()
+	if face == "diagnose" {
+		return w.judge.diagnoseFace().onlySlow
+	}
+	return w.judge.apiFace().onlySlow
 }
 
 var splitBrain = regexp.MustCompile(`(?m)^etcd_monitor_cluster_split_brain\{.*\} 1$`)

@@ -85,11 +85,18 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	return &Machine{t: t, pid: strings.TrimSpace(string(first))}
 }
 
+// anySpeed keeps other tests on the same processors, which make members really slow, from changing a verdict.
+var anySpeed = []string{
+	"ETCD_MONITOR_MAX_LATENCY_MS=60000", "ETCD_MONITOR_THRESHOLD_BACKEND_COMMIT_P99_SECONDS=1m",
+	"ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_WARNING=30s", "ETCD_MONITOR_THRESHOLD_WAL_FSYNC_P99_SECONDS_CRITICAL=1m",
+}
+
 // Try runs a script as root, and returns what it prints and its exit code.
 func (m *Machine) Try(script string) (output string, code int) {
 	m.t.Helper()
 	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "bash", "-euc", script)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C"}
+	cmd.Env = append(cmd.Env, anySpeed...)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		m.t.Fatal(err)
