@@ -262,13 +262,8 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 		if h := r.hosts[name]; h != nil {
 			h.Claim(&v.Verdict)
 			in.Config.Site = h.siteOr(in.Config.Site)
-			if len(r.logged.Members) > 0 { // The user has named the log.
-				h.read = h.Members
-			}
-			h.searchFurther(ctx, &v.Verdict)
-			if in.Host = h.Host; len(r.logged.Members) == 0 {
-				in.Logs = h.logs
-			}
+			h.searchFurther(ctx, &v.Verdict, r.logged)
+			in.Host, in.Logs = h.Host, h.logs
 			if h.found {
 				in.Ctl = in.Config.Ctl()
 			}

@@ -27,7 +27,7 @@ type onHost struct {
 	found bool   // the way to the cluster is that of a member here, and not the default
 	ctl   string // how a command of ctl reaches the cluster; "" if by its flags
 	logs  check.Logs
-	read  []*host.Member // whose logs these are
+	read  []*host.Member // those that searchFurther has dealt with
 }
 
 const localCtl = "etcd-monitor ctl --local"
@@ -74,6 +74,10 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 			if len(clusters) > 1 {
 				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
 			}
+		}
+		if m.Foreign && (base.Auth.Enabled() || base.TLS.Enabled) {
+			h.Notes = append(slices.Clip(h.Notes), "Your login and certificates were not used for "+m.Describe()+
+				", which no unit or manifest describes. If you trust it, name it with --endpoints.")
 		}
 		byName[c.Name] = h
 	}
@@ -181,9 +185,13 @@ func (h *onHost) needsThePeers() bool {
 	})
 }
 
-// searchFurther reads the logs of the members that do not serve. If one does not run, and neither its files nor
-// its log show why, it searches all of its data.
-func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
+// searchFurther reads the logs of the members that do not serve, unless the user has named logs. If one does not
+// run, and neither its files nor a log show why, it searches all of its data.
+func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict, named check.Logs) {
+	if len(named.Members) > 0 {
+		h.logs = named
+	}
+
 	for i, m := range h.Members {
 		live := memberLabelled(v, m.Name())
 		if live != nil && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up)) || slices.Contains(h.read, m) {
@@ -192,12 +200,9 @@ func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
 
 		m = local.Again(ctx, h.Host, m) // It may have been in one of its short lives between two crashes.
 		h.Members[i], h.read = m, append(h.read, m)
-		report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, m)
-		if err != nil {
-			h.Notes = append(h.Notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
+		if len(named.Members) == 0 {
+			h.addLogOf(ctx, m)
 		}
-		h.logs = h.logs.WithOwn(report.Evidence, m.Name())
-		m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 
 		if m.Process == nil && check.StopsOnHost(h.Host, m, time.Now()) == "" && !h.logs.ShowWhyItStopped(m.Name()) {
 			if err := local.Scan(ctx, m); err != nil {
@@ -205,6 +210,16 @@ func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict) {
 			}
 		}
 	}
+}
+
+// addLogOf adds what a member has logged since its last start.
+func (h *onHost) addLogOf(ctx context.Context, m *host.Member) {
+	report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, m)
+	if err != nil {
+		h.Notes = append(h.Notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
+	}
+	h.logs = h.logs.WithOwn(report.Evidence, m.Name())
+	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 }
 
 // logOf returns what the logs of members of this host show.

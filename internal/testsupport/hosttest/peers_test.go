@@ -81,6 +81,20 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "one is down", func() bool { return m.diagnose().first().ID == check.MemberDown })
 }
 
+// TestANamedLogDoesNotEndTheSearch damages a value, which only a search of all the data finds.
+func TestANamedLogDoesNotEndTheSearch(t *testing.T) {
+	t.Parallel()
+	m := usual(t, variables)
+	m.comesUp()
+	m.Run("etcd-monitor ctl --local put a damage-here; etcd-monitor ctl --local put b intact; head -n 5 " + Journal + " >/run/old.log")
+	m.stop()
+	m.Run("sed -i s/damage-here/DAMAGE-HERE/ " + dataDir + "/member/wal/*.wal; rm " + Journal)
+
+	for _, flags := range []string{"", " --log=/run/old.log"} {
+		m.expect(diagnose+flags, 4, "["+string(check.CorruptWAL)+"]")
+	}
+}
+
 // joins starts the member when it has been added, and waits until it is promoted.
 func (m *member) joins() {
 	m.t.Helper()

@@ -101,7 +101,8 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 	m.Run("rm '/run/bob/run curl'; mkdir -m 555 '/run/bob/run curl'")
 
 	// It does not get the login of root either.
-	out := m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 0, "using http://127.0.0.1:3379", "!run curl", "!authentication is off")
+	out := m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 0, "using http://127.0.0.1:3379", "!run curl", "!authentication is off",
+		"Your login and certificates were not used")
 	if connections := m.Run("ss -Htan dst 198.51.100.1"); connections != "" {
 		t.Errorf("it has connected to the other host:\n%s\n%s", connections, out)
 	}
