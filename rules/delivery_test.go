@@ -120,7 +120,7 @@ func TestAmtoolAccepts(t *testing.T) {
 
 // Each channel of an alert's severity gets it once when it fires, and once when
 // it is resolved; PagerDuty gets the same incident key.
-func TestDelivery(t *testing.T) {
+func TestDeliveryToReceivers(t *testing.T) {
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {
 		began := time.Now().Add(-time.Minute)

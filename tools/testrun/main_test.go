@@ -130,6 +130,14 @@ func TestRestRunsWhatWasPostponed(t *testing.T) {
 	l.expect("was postponed, and has not run", "-rest", list)
 }
 
+func TestRestRunsNothingElse(t *testing.T) {
+	l := newLab(t)
+	list := filepath.Join(l.dir, "postponed")
+
+	l.expect("", "-postpone", list, planted, "./testdata/namesake")
+	l.expect("namesake TestReleases has run again", "-rest", list)
+}
+
 // A test that is renamed or deleted must leave the list, too.
 func TestElectionsNamesTestsThatExist(t *testing.T) {
 	listed, err := readElections("../../.ci/elections.txt")

@@ -77,5 +77,13 @@ func runRest(ctx context.Context, g goTest, o options, listed elections) error {
 			errs = append(errs, fmt.Errorf("%s was postponed, and has not run", t))
 		}
 	}
+
+	// go test takes one pattern for all packages. A namesake would run beside tests that it was kept away from.
+	for _, t := range slices.Concat(r.with(passed), r.with(failed)) {
+		wanted := slices.ContainsFunc(tests, func(p test) bool { return p.top() == t.top() })
+		if t.name != "" && t == t.top() && !wanted {
+			errs = append(errs, fmt.Errorf("%s has run again, because a postponed test of another package has its name: rename one", t))
+		}
+	}
 	return errors.Join(errs...)
 }

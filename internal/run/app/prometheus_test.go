@@ -121,10 +121,8 @@ func (p *prometheus) query(expr string, labels ...string) map[string]string {
 // await waits until a query has exactly this result.
 func (p *prometheus) await(expr string, want map[string]string, labels ...string) {
 	p.t.Helper()
-	var got map[string]string
-	etcdtest.Eventually(p.t, 40*time.Second, fmt.Sprintf("%s to be %v", expr, want), func() bool {
-		got = p.query(expr, labels...)
-		return fmt.Sprint(got) == fmt.Sprint(want)
+	etcdtest.Eventually(p.t, patience, fmt.Sprintf("%s to be %v", expr, want), func() bool {
+		return fmt.Sprint(p.query(expr, labels...)) == fmt.Sprint(want)
 	})
 }
 
