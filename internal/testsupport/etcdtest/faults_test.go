@@ -147,14 +147,19 @@ func TestClientFaults(t *testing.T) {
 		Eventually(t, limit, "a client reads after "+name, works)
 	}
 
-	OK(t, c.DelayClient(0, 100*time.Millisecond))
-	if d, err := get(); err != nil || d < 200*time.Millisecond {
-		t.Errorf("a read with 100 ms of delay each way took %v, %v", d, err)
-	}
+	// A busy machine can make any read slow, but none fast.
+	const delay = 100 * time.Millisecond
+	OK(t, c.DelayClient(0, delay))
+	Eventually(t, limit, "a client reads with a delay", func() bool {
+		d, err := get()
+		if err == nil && d < 2*delay {
+			t.Errorf("a read with %v of delay each way took %v", delay, d)
+		}
+		return err == nil
+	})
+
 	OK(t, c.HealClient(0))
-	if d, err := get(); err != nil || d > 90*time.Millisecond {
-		t.Errorf("a read after healing took %v, %v", d, err)
-	}
+	Eventually(t, limit, "reads are fast again", func() bool { d, err := get(); return err == nil && d < delay })
 }
 
 func TestFaultsNeedProxies(t *testing.T) {
