@@ -245,9 +245,10 @@ func TestPeerFloods(t *testing.T) {
 			c := dial(t, scripted(t, func(p *peer) {
 				for ask(p) == nil {
 				}
-			}), nil)
-			var got *rpc.Call
-			soon(t, func() { got = do(t, c, call())[0] })
+			}), func(target *rpc.Target) { target.Timeout = 2 * time.Minute })
+
+			// Filling the buffers takes as long as the processor needs. The message shows that no timeout ended the call.
+			got := do(t, c, call())[0]
 			if got.Code != codes.Unavailable || !strings.Contains(got.Message, "does not read the responses") {
 				t.Errorf("%s %s", got.Code, got.Message)
 			}

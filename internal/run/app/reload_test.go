@@ -15,8 +15,9 @@ import (
 
 // TestReloadUnderScrapes reloads 200 times during scrapes: clusters are added, removed and changed,
 // and every fifth configuration is invalid. Unchanged clusters must not be affected.
+//
+// It counts the goroutines of the whole process, so no other test may run beside it.
 func TestReloadUnderScrapes(t *testing.T) {
-	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	kept := clusterAt("kept", e.Endpoints())
 	other := clusterAt("other", e.Endpoints()[1:])
