@@ -12,14 +12,13 @@ export GOFLAGS := $(strip $(GOFLAGS) -modcacherw)
 endif
 
 GO ?= go
-# Packages tested at a time. Most of them wait for etcd members, but with too many
-# of those on few cores, elections time out.
-P ?= 3
-# For one package, on a machine that has other work, too.
-TIMEOUT ?= 45m
-# The packages that `make test` tests, in this order: the longest first, so that none is
-# left at the end.
-PACKAGES ?= ./internal/run/app ./rules ./internal/collect/observe ./cmd/etcd-monitor ./internal/change/remedy ./benchmark ./internal/keep/store/sql ./internal/change/ops ./internal/testsupport/drill ./...
+# Integration tests at a time. They mostly wait, but too many clusters make each other slow.
+P ?= 4
+# For one process of tests.
+TIMEOUT ?= 30m
+PACKAGES ?= ./...
+# A regular expression for the names of the tests that test-rules and test-integration run.
+RUN ?=
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 
@@ -41,9 +40,11 @@ RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
 # no memory. Leave no other package out: its copies of generic code would hide the locks of others.
 UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
 # The detector clears its memory for each large allocation. If it maps new pages for that, as it
-# would, the page faults take longer than the tests that cause them.
-export GORACE ?= clear_shadow_mmap_threshold=1073741824
-NO_RACE = echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"
+# would, the page faults take longer than the tests that cause them. It would also sleep for a
+# second at the end of each process.
+export GORACE ?= clear_shadow_mmap_threshold=1073741824 atexit_sleep_ms=0
+# Without it the tests still run, except in CI.
+FIND_RACE = race='$(RACE)'; [ -n "$$race" ] || { echo "*** NO RACE DETECTOR: this machine has no working C compiler ***"; [ -z '$(CI)' ]; }
 
 COMPILE = GO='$(GO)' tools/compile.sh
 BUILD = $(COMPILE) -ldflags '$(LDFLAGS)'
@@ -74,36 +75,39 @@ demo: build tools ## run the whole system on this machine, with a menu of faults
 	@exec .build/demo --prometheus "$$(tools/build.sh prometheus)" \
 		--alertmanager "$$(tools/build.sh alertmanager)" --pushgateway "$$(tools/build.sh pushgateway)"
 
-# Each test chooses its own size: see internal/testsupport/suite.
-.PHONY: check test test-all test-rest
-check: ## formatting, vet and every test that starts no other program: before every commit
+# Each test names its own tier: see internal/testsupport/suite. Nothing may compute beside a real
+# cluster, so the tiers run one after another, also with make -j.
+.NOTPARALLEL:
+.PHONY: test check test-race test-rules test-integration test-rest test-all
+test: ## the tests that need only Go: tables, simulated members, and the main job on real etcd
+	$(GO) test $(PACKAGES)
+
+check: ## formatting, vet, and make test without real etcd
 	@bad=$$(find . -name '*.go' -not -path './.cache/*' -exec gofmt -l {} +); \
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
-	@race='$(RACE)'; [ -n "$$race" ] || $(NO_RACE); \
-		set -x; $(GO) test -short -vet all $$race -p $(P) -timeout 10m $(PACKAGES)
+	$(GO) test -short -vet all $(PACKAGES)
 
-TESTRUN = GO='$(GO)' .build/testrun -elections .ci/elections.txt
-# What make test has left to make test-rest.
-POSTPONED = .build/postponed.txt
+TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
+	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
+tier = $(TESTRUN) -tier $(1) -run '$(value RUN)' -results .build/tests-$(1).txt
+# For targets that choose their tests by name.
+ALL_TIERS = ETCDTEST_TIER=all
 
-# $(call run_tests,ARGUMENTS OF TESTRUN) tests with the race detector. No result comes from Go's cache,
-# which does not know the programs that a test builds.
-run_tests = race='$(RACE)'; rc=0; \
-	ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
-		$(TESTRUN) $(1) -- -count 1 -vet all $$race -p $(P) -timeout $(TIMEOUT) || rc=$$?; \
-	[ -n "$$race" ] || $(NO_RACE); exit $$rc
+test-race: test-programs ## make test with the race detector
+	@$(FIND_RACE); $(TESTRUN) -results .build/tests-race.txt $(PACKAGES) -- -count 1 -vet off $$race
 
-test: tools test-programs ## that, and each capability once on real etcd, Prometheus and Alertmanager
-	@# Without the race detector, as released, this package makes its system calls in another way.
-	$(COMPILE) test -vet off ./benchmark/rpc/internal/socket
-	@$(call run_tests,-postpone $(POSTPONED) $(PACKAGES))
+test-rules: rule-tools test-programs ## rules and dashboards, with promtool, replays and Grafana's library
+	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
-test-all: test ## that, and the repetitions over versions, layouts and intervals, and what waits for long
-	@$(MAKE) --no-print-directory test-rest
+test-integration: tools test-programs ## real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
+	@$(FIND_RACE); rc=0; \
+		$(call tier,integration) -apart -p $(P) $(PACKAGES) -- -vet off $$race || rc=$$?; \
+		$(call tier,alone) -apart $(PACKAGES) -- -vet off $$race || rc=$$?; \
+		exit $$rc
 
-# tools/faults raises alerts if its members get the processor late, so it is favoured.
-test-rest: tools test-programs ## what make test has left to make test-all
-	@$(call run_tests,-favour ./tools/faults -rest $(POSTPONED))
+test-rest: test-race test-rules test-integration ## those three
+
+test-all: test test-rest ## make test, and those three
 
 .PHONY: test-programs
 test-programs:
@@ -120,18 +124,20 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 
 .PHONY: test-kubernetes manifests
 test-kubernetes: test-programs ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
-	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(TESTRUN) -v ./deploy \
-		-- -count 1 -timeout 30m -run '^Test(Kubernetes|Node|Chart|Manifests)'
+	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v ./deploy -- -vet off
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
-	$(KUBERNETES) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./deploy -update
+	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./deploy -update
 
-.PHONY: tools etcd-versions test-packages
-tools: etcd-versions # the programs that tests run
-	@for t in promtool prometheus amtool alertmanager alertmanager027 prometheus-replay alertmanager-replay pushgateway versitygw; do tools/build.sh $$t; done
+.PHONY: tools rule-tools etcd-versions test-packages
+rule-tools: # the programs that the tests of rules and dashboards run
+	@for t in promtool prometheus amtool prometheus-replay alertmanager-replay; do tools/build.sh $$t; done
+	@tools/npm.sh display || echo "*** NO LIBRARY OF GRAFANA: what dashboards show cannot be tested ***" >&2
+
+tools: rule-tools etcd-versions # the programs that tests run
+	@for t in alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
-	@tools/npm.sh display || echo "*** NO LIBRARY OF GRAFANA: what dashboards show cannot be tested ***" >&2
 	@tools/timescale.sh || echo "*** NO TIMESCALEDB: writing history to it will not be tested ***" >&2
 
 etcd-versions: ## build or download the older etcd servers for tests, print their paths
@@ -158,19 +164,19 @@ generate: ## generate dashboards/*.json from tools/dashboards, and their copies 
 	$(GO) test ./deploy -run '^TestChartHoldsWhatIsShipped$$' -update
 
 scenes: ## record the series that the tests of the dashboards replay, in twelve minutes
-	$(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
+	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
 
 pictures: dashboard-pictures page-pictures ## create docs/*.png
 
 dashboard-pictures: ## create the pictures of dashboards from the recorded scenes (needs chromium and npm)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
 
 page-pictures: tools ## create the pictures of pages from an hour of real data (needs chromium)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
 golden: ## rewrite golden files and generated documents; read the diff
 	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \
-		[ -z "$$packages" ] || $(GO) test $$packages -update
+		[ -z "$$packages" ] || $(ALL_TIERS) $(GO) test $$packages -update
 
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated
@@ -180,7 +186,7 @@ check-generated: golden ## fail if a generated file in the last commit is outdat
 RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record what this version offers, and later ones must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
-	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(GO) test -count 1 $(PROMISES) -run '^TestPromise'
+	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -count 1 $(PROMISES) -run '^TestPromise'
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
 
@@ -188,7 +194,7 @@ docs: golden ## regenerate docs/ from the code (the same tests write both)
 
 .PHONY: bench bench-compare loadtest drills soak faults faults-record fuzz coverage
 bench: ## run the micro benchmarks
-	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(ALL_TIERS) $(GO) test -run '^$$' -bench . -benchmem ./...
 
 ROUNDS ?= 5
 MEMBERS ?= 1
@@ -197,30 +203,30 @@ bench-compare: build ## compare the benchmark with etcd's own: CPU and throughpu
 		$(GO) run ./tools/benchcompare -etcd-benchmark "$$theirs" -rounds $(ROUNDS) -members $(MEMBERS) -tls=$(if $(TLS),true,false) -dir "$$dir"
 
 loadtest: ## measure the latency of the API, with a quorum and without (a minute, on an idle machine)
-	ETCD_MONITOR_LOAD=1 $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/run/app
+	ETCD_MONITOR_LOAD=1 $(ALL_TIERS) $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/run/app
 
 drills: tools test-programs ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
-	ETCD_MONITOR_DRILLS=all $(TESTRUN) ./internal/testsupport/drill \
-		-- -count 1 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)'
+	ETCD_MONITOR_DRILLS=all $(ALL_TIERS) $(TESTRUN) ./internal/testsupport/drill \
+		-- -count 1 -parallel 4 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)'
 
 soak: tools ## the soak tests, and all random tests, with a new seed (hours; SOAK=Walk or PART=1/6 for some)
 	@GO='$(GO)' SOAK='$(SOAK)' PART='$(PART)' tools/soak.sh
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts on real clusters with faults, write docs/fault-matrix.md (half an hour; FAULTS="a,b" for some)
-	ETCD_MONITOR_FAULTS="$(FAULTS)" $(GO) test -count 1 -v -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update
-	$(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
+	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update
+	$(ALL_TIERS) $(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
 
 SCRAPES ?= .build/scrapes
 faults-record: ## record the faults that the directory SCRAPES lacks, for the count of messages (needs an idle machine)
 	mkdir -p $(SCRAPES)
-	$(GO) test -count 1 -v -timeout 2h -parallel 12 ./tools/faults -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
+	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./tools/faults -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
 	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)
 
 coverage: tools ## run all tests, write coverage.html, print the total
-	$(GO) test -p $(P) -timeout $(TIMEOUT) -coverpkg ./... -coverprofile coverage.out ./...
+	$(ALL_TIERS) $(GO) test -p 1 -timeout 1h -coverpkg ./... -coverprofile coverage.out ./...
 	$(GO) tool cover -html coverage.out -o coverage.html
 	$(GO) tool cover -func coverage.out | tail -1
 

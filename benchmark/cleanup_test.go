@@ -9,7 +9,7 @@ import (
 
 // TestCleanOfFullDigits: keys are removed even if their numbers use all digits.
 func TestCleanOfFullDigits(t *testing.T) {
-	suite.Long(t, "waits for 30,000 writes")
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
 	cfg.Type, cfg.Distribution, cfg.ValueSize = Write, Uniform, 8

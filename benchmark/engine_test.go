@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // faulty is an engine with grpc connections that returns modified responses.
@@ -46,6 +47,7 @@ func (c faultyConn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 
 // TestSelfCheck: only the results matter, not how long they take.
 func TestSelfCheck(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
 	cfg.Ops, cfg.KeySpace = 50, 50
@@ -111,6 +113,7 @@ func TestEngineIsTheSame(t *testing.T) {
 // TestSelfCheckOfCluster: if etcd rejects the calls of every engine, the engine
 // is not blamed.
 func TestSelfCheckOfCluster(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error", Auth: etcdtest.Auth{
 		RootPassword: "root",
 		Users:        []etcdtest.User{{Name: "reader", Password: "secret", Roles: []string{"reads"}}},

@@ -22,6 +22,7 @@ import (
 // 99th percentile can be calculated, because operations are due at even
 // intervals.
 func TestStall(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := configFor(t, c)
 	cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Write, 0, 15*time.Second, 100
@@ -70,6 +71,7 @@ func TestStall(t *testing.T) {
 }
 
 func TestDeadEndpoint(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	cfg := configFor(t, c)
 	cfg.Cluster.DialTimeout = time.Second
@@ -114,6 +116,7 @@ func leaderOf(t *testing.T, c *etcdtest.Cluster) (leader, follower int) {
 }
 
 func TestNoQuorum(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	cfg := configFor(t, c)
 	cfg.Cluster.DialTimeout = time.Second
@@ -133,6 +136,7 @@ func TestNoQuorum(t *testing.T) {
 // TestInterrupt: an interrupted run says so, keeps its results, and leaves
 // nothing behind.
 func TestInterrupt(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for _, rate := range []float64{0, 500} {
 		ctx, cancel := context.WithCancelCause(t.Context())
@@ -153,6 +157,7 @@ func TestInterrupt(t *testing.T) {
 // TestFollowsTheLeader: all connections go to the leader, and after an election
 // to the new one.
 func TestFollowsTheLeader(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	leader, _ := leaderOf(t, c)
 	cfg := configFor(t, c)
@@ -192,6 +197,7 @@ func TestFollowsTheLeader(t *testing.T) {
 // TestFuse: the run stops before the quota is reached, whether the quota comes
 // from Status or, before 3.6.6, from the metrics.
 func TestFuse(t *testing.T) {
+	suite.Integration(t)
 	t.Run("status", func(t *testing.T) { testFuse(t, "") })
 	t.Run("metrics", func(t *testing.T) { testFuse(t, etcdtest.Binary(t, "3.5")) })
 }
@@ -219,7 +225,7 @@ func testFuse(t *testing.T, binary string) {
 // writes, whatever the size of its values and the quota. Without a fuse on the
 // quota, this tests the estimated cost of writes.
 func TestNeverFull(t *testing.T) {
-	suite.Long(t, "repeats TestFuse with other releases, values and quotas")
+	suite.Integration(t)
 	for _, test := range []struct {
 		release        string
 		members, value int
@@ -275,6 +281,7 @@ func TestNeverFull(t *testing.T) {
 // TestErrors: requests that etcd rejects are counted by code, and are not part
 // of the latency.
 func TestErrors(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20, LogLevel: "error"})
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
 	cfg := configFor(t, c)
@@ -294,6 +301,7 @@ func TestErrors(t *testing.T) {
 // TestSlow: the report counts operations that were due but never sent, because
 // etcd was too slow.
 func TestSlow(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
 	etcdtest.OK(t, c.DelayClient(0, 50*time.Millisecond))
 	cfg := configFor(t, c)
@@ -317,6 +325,7 @@ func TestSlow(t *testing.T) {
 // TestLeaderMoves: connections follow a leader that transfers its leadership.
 // Calls in flight on the old connections end there.
 func TestLeaderMoves(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	leader, follower := leaderOf(t, c)
 	cfg := configFor(t, c)
@@ -349,6 +358,7 @@ func TestLeaderMoves(t *testing.T) {
 // TestTokenInvalidated: a restart of etcd invalidates tokens. The run logs in
 // again, and only operations in the meantime fail.
 func TestTokenInvalidated(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "secret"}, LogLevel: "error"})
 	cfg := configFor(t, c)
 	file := filepath.Join(t.TempDir(), "password")
@@ -383,6 +393,7 @@ func TestTokenInvalidated(t *testing.T) {
 // If the server stalls for longer than the timeout, waiting operations fail
 // too, and all clients continue afterwards.
 func TestRunOverStall(t *testing.T) {
+	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{
 		Members: 1, LogLevel: "error", ExtraFlags: []string{"--max-concurrent-streams=8"},
 	})

@@ -39,7 +39,9 @@ func newObserver(c Config) (*observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	reader := membermetrics.New(membermetrics.Options{Cluster: c.Cluster.Name, Logger: c.Logger, DialTimeout: c.Cluster.DialTimeout})
+	reader := membermetrics.New(membermetrics.Options{
+		Cluster: c.Cluster.Name, Logger: c.Logger, DialTimeout: c.Cluster.DialTimeout, Network: c.Cluster.Network,
+	})
 	return &observer{c: c, source: source, reader: reader, wake: make(chan struct{}, 1), budget: newQuotaBudget(c)}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestFuseBlown(t *testing.T) {
@@ -37,6 +38,7 @@ func TestFuseBlown(t *testing.T) {
 // TestFuseConfigured: if neither Status nor the metrics have the quota, the
 // configured one is used, without a warning.
 func TestFuseConfigured(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Binary: etcdtest.Binary(t, "3.5"), LogLevel: "error"})
 	cfg := configFor(t, c)
 	// Metrics URLs that do not work.
@@ -58,6 +60,7 @@ func TestFuseConfigured(t *testing.T) {
 // TestFuseByMetrics: a run does not start before the quotas from the metrics
 // are known.
 func TestFuseByMetrics(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{
 		Members: 1, Binary: etcdtest.Binary(t, "3.5"), MetricsListener: true, LogLevel: "error",
 	})

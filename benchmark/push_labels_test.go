@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A push fails if a metric has a label of its grouping key.
@@ -21,6 +22,7 @@ func TestPushedLabelsAreTaken(t *testing.T) {
 }
 
 func TestTwoSitesShareAPushgateway(t *testing.T) {
+	suite.Integration(t)
 	shared, read := gateway(t)
 	report := sampleReport()
 	at := func(site string, interval time.Duration) Gateway {

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // gatewayHash is the bcrypt hash of hunter2, with the lowest cost.
@@ -94,6 +95,7 @@ func sampleReport() Report {
 }
 
 func TestPush(t *testing.T) {
+	suite.Integration(t)
 	g, read := gateway(t)
 	g.Interval = time.Hour
 	r := sampleReport()
@@ -195,6 +197,7 @@ func TestPush(t *testing.T) {
 // TestPrometheusScrapesResults: a real Prometheus scrapes the pushed results
 // with their own labels, and its rules find them.
 func TestPrometheusScrapesResults(t *testing.T) {
+	suite.Integration(t)
 	addr, err := freeport.Addr()
 	etcdtest.OK(t, err)
 	startTool(t, "pushgateway", "--web.listen-address="+addr, "--log.level=error")

@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestCounts: the report matches exactly what the members served, and no keys
 // are left.
 func TestCounts(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	for _, test := range []struct {
 		kind, method string

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestFindRate searches for a rate while a proxy delays all calls.
 func TestFindRate(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
 	etcdtest.OK(t, c.DelayClient(0, 10*time.Millisecond))
 	cfg := configFor(t, c)
@@ -46,6 +48,7 @@ func TestFindRate(t *testing.T) {
 
 // If the first rate is not achieved, there is no lower one to try, however good the latency is.
 func TestFindRateEndsIfTheFirstStepIsLate(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
 	etcdtest.OK(t, c.DelayClient(0, 50*time.Millisecond))
 	cfg := configFor(t, c)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // followLinks opens each link from a cluster or a member, which must select that one and no other.
@@ -70,6 +71,7 @@ func twoSites(s *recordedSeries) bool {
 }
 
 func TestTwoSites(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	r := readRecording(t).with(twoSites).replay(t)
 	all := bundled(t)
@@ -123,6 +125,7 @@ func rowsOf(panels ...grafanatest.Sight) []string {
 
 // Where the input of the rules has no cluster, their series have a job instead.
 func TestAPIServerWithoutCluster(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	made := recording{End: readRecording(t).End}
 	add := func(metric, label, name, value string) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -86,6 +87,7 @@ func ofClusters(names ...string) grafanatest.Values { return grafanatest.Values{
 
 // TestScenes compares what each panel shows with golden files. Its other checks hold even after -update.
 func TestScenes(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	recorded := readRecording(t)
 	whole, nothing := recorded.replay(t), recording{End: recorded.End}.replay(t)

@@ -14,6 +14,7 @@ import (
 // from its own schemas. It also checks that those types detect fields that
 // Grafana does not know.
 func TestSchema(t *testing.T) {
+	suite.Rules(t)
 	tool := buildtest.Tool(t, "dashboard-schema")
 	files, err := filepath.Glob("*.json")
 	if err != nil || len(files) == 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func warns(c grafanatest.Cell) bool { return c.Color == "orange" || c.Color == "red" }
@@ -185,6 +186,7 @@ func held(value string) string { return strings.Repeat(value+" ", int(span/step)
 
 // Like the alerts, the colours follow the thresholds of each cluster.
 func TestColoursFollowThresholds(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	changed := map[string]string{"db_quota_ratio_critical": "2", "certificate_warning_seconds": "2592000", "snapshot_max_age_seconds": "60"}
 	r := readRecording(t).with(func(s *recordedSeries) bool {
@@ -202,6 +204,7 @@ func TestColoursFollowThresholds(t *testing.T) {
 
 // What failed before the time range began must not drop out of the counts.
 func TestOldFaultsStay(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	r := readRecording(t).with(func(s *recordedSeries) bool {
 		return s.Labels["le"] == "" && !strings.HasSuffix(s.Values, gap)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // guarded are values for a port with TLS that requires a token, with which
@@ -23,6 +24,7 @@ var guarded = []string{
 // The chart gives pods the Secret for TLS and logins. Probes still work, and the
 // ServiceMonitor has the credentials that a scrape needs.
 func TestChartGuardsThePort(t *testing.T) {
+	suite.Kubernetes(t)
 	values := append([]string{"preset=kubeadm", "prometheusOperator.enabled=true"}, guarded...)
 	manifest := objects(t, template(t, "", values...))
 	c := etcdtest.New(t, secured())

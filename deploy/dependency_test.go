@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // umbrella returns a chart that has the chart in dir under each alias, with a condition.
@@ -40,6 +41,7 @@ func under(flags []string, aliases ...string) (all []string) {
 
 // An alias alone changes no name or selector.
 func TestChartIgnoresItsAlias(t *testing.T) {
+	suite.Kubernetes(t)
 	for alias, flags := range map[string][]string{
 		"orders": withBackups, "searchEtcd": withOperator, "named": {withBackups[0], "--set=nameOverride=watch"},
 	} {
@@ -53,6 +55,7 @@ func TestChartIgnoresItsAlias(t *testing.T) {
 
 // Two aliases with one name are refused. Either printed value mends that, and the other alias keeps its objects.
 func TestChartAdvisesAliases(t *testing.T) {
+	suite.Kubernetes(t)
 	advice := regexp.MustCompile(`If (\S+) is new, set (\S+)`)
 	for _, tt := range []struct{ release, first, second, values, want string }{
 		{"base", "first", "second", "", "set second.nameOverride=second\n"},
@@ -89,6 +92,7 @@ func TestChartAdvisesAliases(t *testing.T) {
 
 // With a name of its own, each alias has its own objects, which select only its pods.
 func TestChartUnderAliases(t *testing.T) {
+	suite.Kubernetes(t)
 	aliases := []string{"orders", "orders-cluster", "searchEtcd"}
 	parent := umbrella(t, chart, aliases...)
 	const names = "--set=orders.nameOverride=orders,orders-cluster.nameOverride=orders-cluster,searchEtcd.nameOverride=searchEtcd"
@@ -123,6 +127,7 @@ func TestChartUnderAliases(t *testing.T) {
 }
 
 func TestChartRefusesRivals(t *testing.T) {
+	suite.Kubernetes(t)
 	parent := umbrella(t, chart, "a", "b")
 	external := under([]string{"--set=endpoints={https://10.0.0.1:2379}"}, "a", "b")
 	external = append(external, "--set=b.nameOverride=other")
@@ -143,6 +148,7 @@ func TestChartRefusesRivals(t *testing.T) {
 }
 
 func TestChartObeysItsParent(t *testing.T) {
+	suite.Kubernetes(t)
 	flags := append(under(withBackups, "a", "b"),
 		"--set=a.enabled=true,b.enabled=false,a.imagePullSecrets[0].name=own",
 		`--set-json=global={"imageRegistry": "mirror.example.com", "imagePullSecrets": ["own", {"name": "shared"}], "other": 1}`)
@@ -172,6 +178,7 @@ func TestChartObeysItsParent(t *testing.T) {
 const openShift = "--api-versions=security.openshift.io/v1"
 
 func TestChartOnOpenShift(t *testing.T) {
+	suite.Kubernetes(t)
 	for flags, fixed := range map[string]bool{
 		openShift: false, "--set=openshift=true": false, openShift + " --set=openshift=null": false,
 		openShift + " --set=openshift=false": true, "--set=openshift=auto": true,
@@ -194,6 +201,7 @@ func TestChartOnOpenShift(t *testing.T) {
 
 // The output of helm template says what could not be looked up.
 func TestChartSaysWhatItCannotSee(t *testing.T) {
+	suite.Kubernetes(t)
 	for want, values := range map[string][]string{
 		"# No ServiceMonitor and no alerts": {"--set=preset=kubeadm"},
 		"# No Prometheus was found":         withOperator,

@@ -105,6 +105,7 @@ func argsOf(t *testing.T, program string, container object) []string {
 
 // What the manual and the runbooks advise works in the pods, under any user.
 func TestChartPodsRunCommands(t *testing.T) {
+	suite.Kubernetes(t)
 	tools(t)
 	endpoints := "endpoints={" + etcdtest.New(t, etcdtest.Options{}).Member(0).ClientURL() + "}"
 	commands := append(advised(t), strings.Fields("etcd-monitor ctl snapshot save before.db"), strings.Fields("etcd-monitor check config"))

@@ -33,8 +33,8 @@ func nextSteps(t *testing.T, report string, texts ...string) (script string) {
 
 // TestDebiansPackage spoils the etcd of Debian under a real systemd, and takes the steps that diagnose prints.
 func TestDebiansPackage(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
-	suite.Long(t, "boots systemd, and installs a package")
 	root := t.TempDir()
 	etcdtest.OK(t, os.MkdirAll(root+"/usr/local/bin", 0o755))
 	download := suite.Command(t, "sh", "-ec", "apt-get download etcd-server && mv etcd-server_*.deb etcd.deb")

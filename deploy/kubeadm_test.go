@@ -15,6 +15,7 @@ import (
 // TestKubernetesKubeadmCommands lets kubeadm parse each of its commands in the manual and the code. With
 // --help it runs nothing, but also ignores surplus words, so its usage must repeat all of them.
 func TestKubernetesKubeadmCommands(t *testing.T) {
+	suite.Kubernetes(t)
 	kubeadm := filepath.Join(tools(t), "kubeadm")
 	if _, err := exec.LookPath(kubeadm); err != nil {
 		t.Skipf("*** NOT TESTED: only a downloaded Kubernetes has kubeadm: %v ***", err)

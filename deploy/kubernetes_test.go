@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestKubernetes installs everything on a real control plane, and monitors its
 // etcd under load and while members fail.
 func TestKubernetes(t *testing.T) {
+	suite.Kubernetes(t)
 	tools(t)
 	crds := os.Getenv("ETCD_MONITOR_OPERATOR_CRDS")
 	if crds == "" {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -15,6 +16,7 @@ const managedValues = "preset=managed,prometheusOperator.enabled=true,apiServer.
 
 // The preset installs the rules that "etcd-monitor render" prints, one dashboard, and nothing else.
 func TestChartForManagedControlPlanes(t *testing.T) {
+	suite.Kubernetes(t)
 	text, err := rules.PrometheusRule(rules.APIServer, rules.Links{}, rules.Manifest{})
 	etcdtest.OK(t, err)
 	text, err = rules.Quotas{"": 8 << 30}.Apply(text)
@@ -38,6 +40,7 @@ func TestChartForManagedControlPlanes(t *testing.T) {
 
 // Other presets get them only with a quota.
 func TestChartAddsAPIServerToExporter(t *testing.T) {
+	suite.Kubernetes(t)
 	for quota, want := range map[string]bool{"": false, "2GiB": true} {
 		text := string(template(t, "", "preset=kubeadm,prometheusOperator.enabled=true,dashboards.enabled=true", "apiServer.quota="+quota))
 		for part, want := range map[string]bool{"vector(2147483648)": want, "etcd-monitor-apiserver.json": want, "kind: DaemonSet": true, "etcd-monitor-fleet.json": true} {
@@ -49,6 +52,7 @@ func TestChartAddsAPIServerToExporter(t *testing.T) {
 }
 
 func TestChartRefusesWhatManagedCannotDo(t *testing.T) {
+	suite.Kubernetes(t)
 	for value, want := range map[string]string{
 		"apiServer.quota=":                "needs apiServer.quota",
 		"apiServer.quota=8GB":             "quota",

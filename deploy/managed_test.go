@@ -44,6 +44,7 @@ type managed struct {
 // runbooks. The alerts wait for minutes, so the real scrapes are replayed with promtool on a
 // stretched time axis: two minutes apart, whenever they were taken.
 func TestKubernetesManaged(t *testing.T) {
+	suite.Kubernetes(t)
 	m := startManaged(t)
 	for range 10 {
 		etcdtest.OK(t, m.create(t, 1, 10))

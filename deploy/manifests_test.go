@@ -89,6 +89,7 @@ func templated(t *testing.T, only string, values ...string) ([]byte, error) {
 
 // The manifests for kubectl are generated from the chart.
 func TestManifestsAreTheChart(t *testing.T) {
+	suite.Kubernetes(t)
 	same := func(name, only string, values ...string) {
 		// Versions of Helm differ in the blank lines after a document.
 		text := regexp.MustCompile(`\n+(---\n|$)`).ReplaceAll(template(t, only, append(values, "--namespace=default")...), []byte("\n$1"))
@@ -105,6 +106,7 @@ func TestManifestsAreTheChart(t *testing.T) {
 
 // The chart's rules equal the output of "etcd-monitor render".
 func TestChartRulesAreRendered(t *testing.T) {
+	suite.Kubernetes(t)
 	made := objects(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
 		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
 	var want []any
@@ -123,6 +125,7 @@ func TestChartRulesAreRendered(t *testing.T) {
 // If receivers are configured, the operator selects alerts by the label
 // `namespace`.
 func TestChartDeliversByOperator(t *testing.T) {
+	suite.Kubernetes(t)
 	values := []string{
 		"preset=kubeadm", "prometheusOperator.enabled=true",
 		"alertmanager.receivers.critical.slackConfigs[0].channel=etcd", "alertmanager.receivers.critical.slackConfigs[0].apiURL.name=slack",
@@ -169,6 +172,7 @@ func TestChartDeliversByOperator(t *testing.T) {
 // A complete configuration of Alertmanager finds its templates where the operator
 // mounts the Secret, which is not the directory of the configuration.
 func TestChartHoldsAlertmanagerConfig(t *testing.T) {
+	suite.Kubernetes(t)
 	secret := objects(t, template(t, "alertmanager.yaml", "preset=kubeadm", "alertmanager.namespace=monitoring", "--set-file=alertmanager.config=../rules/alertmanager.yml"))["Secret"]
 	if got := in[string](t, secret, "metadata", "namespace"); got != "monitoring" {
 		t.Errorf("the Secret is in the namespace %q", got)
@@ -184,6 +188,7 @@ func TestChartHoldsAlertmanagerConfig(t *testing.T) {
 
 // Grafana's sidecar may look for dashboards in one namespace only.
 func TestChartDashboardsNamespace(t *testing.T) {
+	suite.Kubernetes(t)
 	for value, want := range map[string]string{"": "own", "cattle-dashboards": "cattle-dashboards"} {
 		made := objects(t, template(t, "dashboards.yaml", "preset=kubeadm", "dashboards.enabled=true", "--namespace=own", "dashboards.namespace="+value))["ConfigMap"]
 		if got, _ := in[object](t, made, "metadata")["namespace"].(string); got != want {
@@ -194,6 +199,7 @@ func TestChartDashboardsNamespace(t *testing.T) {
 
 // Relabelings of the user come after ours, which stay.
 func TestChartRelabels(t *testing.T) {
+	suite.Kubernetes(t)
 	made := objects(t, template(t, "servicemonitor.yaml", "preset=kubeadm", "prometheusOperator.enabled=true",
 		"prometheusOperator.endpoint.relabelings[0].targetLabel=region", "prometheusOperator.endpoint.metricRelabelings[0].targetLabel=region"))["ServiceMonitor"]
 	for _, key := range []string{"relabelings", "metricRelabelings"} {
@@ -206,6 +212,7 @@ func TestChartRelabels(t *testing.T) {
 
 // A path in the external URL would also move the paths of probes and metrics.
 func TestChartRefusesPath(t *testing.T) {
+	suite.Kubernetes(t)
 	if _, err := templated(t, "", "preset=kubeadm", "config.api.external_url=https://m.example.com/etcd"); err == nil || !strings.Contains(err.Error(), "must not have a path") {
 		t.Errorf("a path: %v", err)
 	}
@@ -215,6 +222,7 @@ func TestChartRefusesPath(t *testing.T) {
 // The chart mounts what the storage of history needs, and rejects a file that
 // several pods would have to share.
 func TestChartKeepsHistory(t *testing.T) {
+	suite.Kubernetes(t)
 	const claim, directory = "etcd-monitor-history", "/var/lib/etcd-monitor"
 	external := []string{"preset=external", "endpoints={https://10.0.0.1:2379}", "tls.secretName=tls"}
 	for _, tt := range []struct {
@@ -273,6 +281,7 @@ func TestChartKeepsHistory(t *testing.T) {
 
 // A job that hangs ends, because the CronJob starts no other one before.
 func TestBackupJobHasDeadline(t *testing.T) {
+	suite.Kubernetes(t)
 	for value, want := range map[string]string{"backup.keep=1": "7200", "backup.activeDeadlineSeconds=null": "7200", "backup.activeDeadlineSeconds=600": "600"} {
 		job := objects(t, template(t, "backup.yaml", "preset=kubeadm", "backup.enabled=true", value))["CronJob"]
 		if got := fmt.Sprint(in[object](t, job, "spec", "jobTemplate", "spec")["activeDeadlineSeconds"]); got != want {
@@ -287,6 +296,7 @@ func TestBackupJobHasDeadline(t *testing.T) {
 // With an object store, the job and the monitor have the access keys, and no backup stays
 // on the node.
 func TestChartBacksUpToObjectStore(t *testing.T) {
+	suite.Kubernetes(t)
 	made := objects(t, template(t, "", "preset=kubeadm", "backup.enabled=true", "backup.address=s3://bucket/etcd", "backup.secretName=backup-keys"))
 	if config := in[string](t, made["ConfigMap"], "data", "etcd-monitor.yml"); !strings.Contains(config, "directory: s3://bucket/etcd") {
 		t.Errorf("the location is missing: %s", config)
@@ -304,6 +314,7 @@ func TestChartBacksUpToObjectStore(t *testing.T) {
 // The backup job can read the key of every preset, also if it belongs to another
 // user, and has a container with a valid name for each cluster.
 func TestChartBacksUp(t *testing.T) {
+	suite.Kubernetes(t)
 	clusters := func(names ...string) []string {
 		values := []string{"preset=external", "backup.volume.persistentVolumeClaim.claimName=backup"}
 		for i, name := range names {
@@ -339,6 +350,7 @@ func TestChartBacksUp(t *testing.T) {
 
 // The backup job counts a backup only if it is told to.
 func TestChartCountsBackups(t *testing.T) {
+	suite.Kubernetes(t)
 	for value, want := range map[string]bool{"true": true, "false": false} {
 		job := template(t, "backup.yaml", "preset=kubeadm", "backup.enabled=true", "backup.census="+value)
 		if got := strings.Contains(string(job), "--census]"); got != want {
@@ -349,6 +361,7 @@ func TestChartCountsBackups(t *testing.T) {
 
 // Prometheus rejects a timeout longer than the interval.
 func TestChartScrapeTimeout(t *testing.T) {
+	suite.Kubernetes(t)
 	for interval, want := range map[string]any{"5s": nil, "9000ms": nil, "10s": "10s", "1m": "10s"} {
 		monitor := objects(t, template(t, "servicemonitor.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.interval="+interval))["ServiceMonitor"]
 		if got := in[object](t, monitor, "spec", "endpoints", 0)["scrapeTimeout"]; got != want {
@@ -359,6 +372,7 @@ func TestChartScrapeTimeout(t *testing.T) {
 
 // In a values file, a section whose lines are all comments is null.
 func TestChartAcceptsNull(t *testing.T) {
+	suite.Kubernetes(t)
 	values := []string{"preset=kubeadm", "prometheusOperator.enabled=true"}
 	want := template(t, "", values...)
 	for _, null := range []string{

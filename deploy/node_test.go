@@ -33,6 +33,7 @@ func startNode(t *testing.T) *controlPlane {
 // TestNode runs the pods of every preset on a real node. The certificates are where the
 // distribution has them, with its owner and permissions.
 func TestNode(t *testing.T) {
+	suite.Kubernetes(t)
 	k := startNode(t)
 	k.kubectl(t, "label", "node", "cp-1", "node-role.kubernetes.io/control-plane=", "node-role.kubernetes.io/etcd=true")
 	k.kubectl(t, "create", "clusterrolebinding", "kubeadm:cluster-admins", "--clusterrole=cluster-admin", "--group=kubeadm:cluster-admins")

@@ -22,6 +22,7 @@ import (
 // TestKubernetesOperations runs operations on the etcd of a real API server,
 // while a client writes through that API server.
 func TestKubernetesOperations(t *testing.T) {
+	suite.Kubernetes(t)
 	underLoad(t)
 	k := startControlPlane(t)
 	etcdtest.OK(t, k.etcd.Waste(t.Context(), 100))

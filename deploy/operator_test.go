@@ -23,6 +23,7 @@ import (
 
 // The CustomResourceDefinitions are generated from the Go types.
 func TestChartKnowsTheTypes(t *testing.T) {
+	suite.Kubernetes(t)
 	tools(t)
 	dir := t.TempDir()
 	out, err := suite.Command(t, buildtest.Tool(t, "controller-gen"), "crd", "paths=../api/etcd/v1alpha1", "output:crd:dir="+dir).CombinedOutput()
@@ -41,6 +42,7 @@ func TestChartKnowsTheTypes(t *testing.T) {
 // Only the operator gets a token for the API server, and it can read Secrets only in
 // the namespaces that it was given.
 func TestChartLimitsTheOperator(t *testing.T) {
+	suite.Kubernetes(t)
 	external := []string{"preset=external", "operator.enabled=true"}
 	made := objects(t, template(t, "", append([]string{"operator.namespaces={team}"}, external...)...))
 	pod := in[object](t, made["Deployment"], "spec", "template", "spec")

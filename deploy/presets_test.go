@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
@@ -246,6 +247,7 @@ func (p *pod) worksWhole(t *testing.T) {
 // From the single loopback address in a preset, the exporter finds all members,
 // with the flags and the configuration from the manifest.
 func TestPresetsFindEveryMember(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, secured())
 	for preset := range presets {
 		t.Run(preset, func(t *testing.T) {

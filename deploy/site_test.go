@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -47,6 +48,7 @@ func forms(t *testing.T) map[string][]byte {
 
 // Helm and the program fill the same forms, each with code of its own.
 func TestChartFollowsTheSite(t *testing.T) {
+	suite.Kubernetes(t)
 	for name, section := range map[string]string{
 		"default": `{}`,
 		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
@@ -156,6 +158,7 @@ func sameRoutes(t *testing.T, made []object, c *config.File) {
 }
 
 func TestChartRefusesLabelsThatCannotWork(t *testing.T) {
+	suite.Kubernetes(t)
 	const delivered = "prometheusOperator.nativeRules=true,alertmanager.receivers.critical.slackConfigs[0].channel=a"
 	for value, want := range map[string]string{
 		"cluster_label=a-b":                    "cluster_label",

@@ -14,6 +14,7 @@ import (
 // TestSystemd installs the units as their comments and docs/installation.md say, with a key that
 // only root can read, and runs them under a systemd of its own.
 func TestSystemd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	root := t.TempDir()
 	place := func(from, to string) {

@@ -38,6 +38,7 @@ const application = `{apiVersion: v1, kind: Namespace, metadata: {name: NAME}}
 // TestKubernetesUndelete deletes a namespace and a CRD with kubectl and brings them back, once from
 // the history and once from a backup, while the controllers run.
 func TestKubernetesUndelete(t *testing.T) {
+	suite.Kubernetes(t)
 	k := startEncrypted(t)
 	k.apply(t, "{apiVersion: v1, kind: ConfigMap, metadata: {name: elsewhere}, data: {state: before}}")
 	k.install(t, "history")

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestKubernetesReleases installs and upgrades releases where others have been before.
 func TestKubernetesReleases(t *testing.T) {
+	suite.Kubernetes(t)
 	k := startControlPlane(t)
 	t.Run("all names are accepted", k.acceptsNames)
 	t.Run("an upgrade keeps the objects", k.upgrades)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -13,6 +14,7 @@ const apiServerRules = "etcd-apiserver.rules.yml"
 
 // Each cluster gets its own quota, whatever its name, or else the common one.
 func TestQuotasReachPrometheus(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	const odd = `a=b "$1" \ #: ü`
 	quotas, err := rules.ParseQuotas([]string{"2GiB", "prod=8GiB", odd + "=1MiB"})

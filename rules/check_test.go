@@ -75,6 +75,7 @@ var mistakes = map[string]struct {
 
 // We find the mistakes that amtool misses, and also reject those that it finds.
 func TestCheckAlertmanager(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
 	text, dir := defaultConfig(t)
@@ -120,6 +121,7 @@ func TestCheckAlertmanager(t *testing.T) {
 // What works in Alertmanager is no mistake: values of any form, and a pattern for templates
 // without a file, as in the default configuration of kube-prometheus-stack.
 func TestCheckAlertmanagerAccepts(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
 	writeFile(t, file, `templates: [/etc/alertmanager/none/*.tmpl]
@@ -139,6 +141,7 @@ receivers:
 
 // The list of known keys matches the pinned version of Alertmanager.
 func TestKeysAreAlertmanagers(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")
 	cmd.Dir = "../tools/alertmanager"

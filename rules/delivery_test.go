@@ -28,11 +28,8 @@ var daemons = []struct {
 // everyDaemon runs do with each of them, with all durations divided by factor.
 func everyDaemon(t *testing.T, factor int, do func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks)) {
 	t.Helper()
-	for i, d := range daemons {
+	for _, d := range daemons {
 		t.Run(d.name, func(t *testing.T) {
-			if i > 0 {
-				suite.Long(t, "repeats a test on Alertmanager "+d.name)
-			}
 			t.Parallel()
 			sinks := alerttest.NewSinks(t)
 			file := sinks.Local(t, ".", factor, "")
@@ -62,6 +59,7 @@ func about(cluster, name, severity string, labels ...string) alerttest.Alert {
 
 // The routes lead to the right receivers, according to Alertmanager itself.
 func TestRoutes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	table := []struct {
 		alert alerttest.Alert
@@ -108,6 +106,7 @@ func TestRoutes(t *testing.T) {
 
 // amtool accepts the configuration in both modes.
 func TestAmtoolAccepts(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
 	for _, args := range [][]string{nil, {"--enable-feature=utf8-strict-mode"}, {"--enable-feature=classic-mode"}} {
@@ -121,6 +120,7 @@ func TestAmtoolAccepts(t *testing.T) {
 // Each channel of an alert's severity gets it once when it fires, and once when
 // it is resolved; PagerDuty gets the same incident key.
 func TestDeliveryToReceivers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {
 		began := time.Now().Add(-time.Minute)

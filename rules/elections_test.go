@@ -25,7 +25,7 @@ func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 }
 
 func TestElectionsAtLongestInterval(t *testing.T) {
-	suite.Long(t, "repeats the elections at another interval")
+	suite.Rules(t)
 	t.Parallel()
 	elections(t, longestInterval)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // scrapedBy returns the scraped metrics that the rules of a file read. Those that only the warning
@@ -58,6 +59,7 @@ const (
 
 // Each family that the rules read, and that all releases export, is dropped in a cluster of its own.
 func TestEveryNativeFamilyIsMissed(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	common := scrapedBy(t, nativeRules)
 	for _, release := range releases {
@@ -82,6 +84,7 @@ func TestEveryNativeFamilyIsMissed(t *testing.T) {
 
 // The metrics of each collector are dropped in one cluster, and the collector is off in another.
 func TestEveryCollectorIsMissed(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	mayBeEmpty := []string{"hash", "certificates", "backups"}
 	metrics, row := scrapedBy(t, exporterRules), regexp.MustCompile("(?m)^\\| `(etcd_monitor_\\w+)`")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // hostile are malicious values for labels and annotations, which an attacker
@@ -61,6 +62,7 @@ var (
 
 // Whatever labels and annotations contain arrives as harmless text.
 func TestHostileValues(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 300, func(t *testing.T, am *alerttest.Alertmanager, sinks *alerttest.Sinks) {
 		for _, value := range hostile {

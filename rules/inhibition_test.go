@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // of returns an alert without a cluster. Each row of a table gets its own
@@ -180,6 +181,7 @@ var mutes = []struct {
 
 // Alerts mute others only in the same cluster.
 func TestInhibition(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	everyDaemon(t, 1, func(t *testing.T, am *alerttest.Alertmanager, _ *alerttest.Sinks) {
 		var all []alerttest.Alert
@@ -209,6 +211,7 @@ func TestInhibition(t *testing.T) {
 // A dead exporter causes one notification. Members scraped through it look
 // down, but those scraped directly are still judged normally.
 func TestInhibitionByMonitorDown(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	table := []struct {
 		target alerttest.Alert

@@ -28,7 +28,7 @@ var scrapeIntervals = []time.Duration{tick, 15 * time.Second, 30 * time.Second, 
 
 // The hardest corner of the matrix, without the alerts whose tests last for hours.
 func TestAlertsFireAtLongestInterval(t *testing.T) {
-	suite.Long(t, "repeats TestRules at another interval")
+	suite.Rules(t)
 	t.Parallel()
 	everyAlertFires(t, longestInterval, asExponential, time.Hour)
 }

@@ -41,7 +41,7 @@ var layouts = []layout{
 }
 
 func TestRulesInOtherLayouts(t *testing.T) {
-	suite.Long(t, "repeats TestRules in other layouts")
+	suite.Rules(t)
 	t.Parallel()
 	inLayouts(t, layouts...)
 }

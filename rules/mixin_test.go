@@ -15,7 +15,7 @@ import (
 
 // Each flaw makes the test fail that is supposed to find it.
 func TestFlawsOfOthersAreFound(t *testing.T) {
-	suite.Long(t, "repeats the tests of the rules with each flaw")
+	suite.Rules(t)
 	t.Parallel()
 	for _, f := range flaws {
 		t.Run(f.rule, func(t *testing.T) {

@@ -54,6 +54,7 @@ func runPromtool(t *testing.T, args ...string) (string, error) {
 var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules}
 
 func TestRulesLint(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	promtool(t, append([]string{"check", "rules", "--lint=all", "--lint-fatal"}, ruleFiles...)...)
 }
@@ -69,13 +70,11 @@ func unitTests(t *testing.T, pattern string) []string {
 }
 
 func TestRules(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	rules := bundled(t)
 	for _, file := range unitTests(t, "*.yml") {
 		t.Run(filepath.Base(file), func(t *testing.T) {
-			if strings.HasSuffix(file, "_quiet.yml") {
-				suite.Long(t, "evaluates all rules for hours without a fault")
-			}
 			t.Parallel()
 			promtool(t, append([]string{"test", "rules"}, withRules(t, rules, filepath.Base(file), read(t, file))...)...)
 		})

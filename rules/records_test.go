@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // expectation returns a line of promql_expr_test: the query returns a 1 with each set of labels.
@@ -31,6 +33,7 @@ var ofOneTarget = strings.Fields(`etcd_server:target etcd_server:alarms etcd_ser
 // An invented cluster would hide the external label of that name, and the series of two sites would
 // collide in a central store.
 func TestRecordsInventNoCluster(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	const quota = "etcd_apiserver:configured_quota_bytes" // TestQuotasReachPrometheus has its labels.
 	targets := []string{`job="bare"`, `cluster="named",job="one"`, `cluster="named",job="two"`}
@@ -82,6 +85,7 @@ func (e *etcd) inputs() string {
 
 // Pending alerts are series too, and those do have the job as their cluster.
 func TestNothingIsPendingAfterStart(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	e := newEtcd(nativeLayouts[0])
 	for i, p := range e.members {
@@ -93,6 +97,7 @@ func TestNothingIsPendingAfterStart(t *testing.T) {
 // Version 1.0.0 recorded the job as the cluster. Those series stay in the ranges, and after a restart
 // of Prometheus they look current for five more minutes.
 func TestUpgradeFiresNothing(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	var all []rule
 	for _, r := range rulesOfRelease1(t, nativeRules) {

@@ -219,6 +219,7 @@ func only(channel string) func(*config.Alerts) {
 // Alertmanager accepts the rendered configuration. It sends alerts only to
 // enabled channels, and contains no secrets.
 func TestAlertmanagerOfAConfiguration(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	amtool := buildtest.Tool(t, "amtool")
 	for name, c := range renderings {

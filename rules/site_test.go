@@ -58,6 +58,7 @@ func TestLabelsOfRulesCannotBeKept(t *testing.T) {
 // The label team comes from the cluster's configuration, so the exporter's `up` lacks it. Both sites have
 // an exporter of the same name, and only that in the north fails, during an outage of its cluster.
 func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	const target = `instance="localhost:8080",job="etcd-monitor"`
 	testSite(t, rules.Exporter, promql.Site{Keep: []string{"site", "team"}}, `
@@ -80,6 +81,7 @@ func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
 }
 
 func TestSelectedTargetsAreEtcdWhateverTheirName(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	testSite(t, rules.Native, promql.Site{Selector: `role="store"`}, `
     input_series:
@@ -104,7 +106,7 @@ func testSite(t *testing.T, name string, site promql.Site, test string) {
 }
 
 func TestRulesForTwoSites(t *testing.T) {
-	suite.Long(t, "repeats some of TestRules with other labels")
+	suite.Rules(t)
 	t.Parallel()
 	inTwoSites(t, "*_quorum.yml")
 }

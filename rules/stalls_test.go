@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // stallSeries returns the input series of a member whose disk stands still for six seconds at those
@@ -43,6 +45,7 @@ func stallSeries(member string, interval time.Duration, classic, native bool, mi
 // Three stalls raise both alerts and two never do, however often Prometheus scrapes, and however it
 // stores histograms.
 func TestStallsAtAnyInterval(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	text := "rule_files: [../" + exporterRules + ", ../" + nativeRules + "]\nevaluation_interval: 1m\ntests:\n"
 	for _, interval := range []time.Duration{5 * time.Second, 30 * time.Second, 2 * time.Minute} {

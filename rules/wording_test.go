@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // dead returns an alert with all of our annotations, and with a link to a graph that is too long for text.
@@ -28,6 +29,7 @@ func dead(name, cluster, member string) alerttest.Alert {
 
 // People read the same on every channel: where, what, how much, and what to do.
 func TestWhatMessagesSay(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, tool := range []string{"alertmanager", "alertmanager027"} {
 		t.Run(tool, func(t *testing.T) {

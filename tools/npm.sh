@@ -15,7 +15,7 @@ if [[ ! -d $installed ]]; then
   trap 'rm -rf "$work"' EXIT
   cp "$source"/{package.json,package-lock.json,.npmrc} "$work"
   (cd "$work" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >&2)
-  # The rename is atomic. It fails if a concurrent run was faster.
-  mv -T "$work" "$installed" 2>/dev/null || [[ -d $installed ]]
+  # The rename is atomic. It fails if a concurrent run was faster, which the mv of macOS cannot do.
+  node -e 'fs.renameSync(process.argv[1], process.argv[2])' "$work" "$installed" 2>/dev/null || [[ -d $installed ]]
 fi
 printf '%s\n' "$installed/node_modules" "$source"

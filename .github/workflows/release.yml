@@ -24,7 +24,9 @@ jobs:
       - run: make check-tag
         env:
           TAG: ${{ github.ref_name }}
-      - run: .ci/run
+      # The tests of the host and of the node need root. sudo replaces PATH, in which they look for go.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+      - run: sudo chown -R "$USER" . ~/go ~/.cache ~/.config
 
   install:
     runs-on: ubuntu-24.04

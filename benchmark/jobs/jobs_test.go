@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -92,6 +93,7 @@ func TestScheduledBenchmarks(t *testing.T) {
 
 // TestScheduledBenchmarkOnEtcd runs a scheduled benchmark on a real etcd, as serve does.
 func TestScheduledBenchmarkOnEtcd(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	url, seen := pushTarget(t)
 	endpoints, err := config.ParseEndpoints(c.Endpoints(), false)

@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // commandLine runs a command line and returns its exit code and output.
@@ -80,6 +81,7 @@ func TestBenchmarkMistakesInVariables(t *testing.T) {
 
 // TestBenchmark runs benchmarks on a real etcd, with each exit code.
 func TestBenchmark(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	endpoints := "--endpoints=" + c.Member(0).Endpoint()
 	dir := t.TempDir()
@@ -131,6 +133,7 @@ func TestBenchmark(t *testing.T) {
 // TestBenchmarkInterrupted: Ctrl-C and SIGTERM have different exit codes. The
 // partial results are printed, and marked as interrupted.
 func TestBenchmarkInterrupted(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	for cause, code := range map[string]int{"interrupt signal received": cli.ExitInterrupted, "terminated signal received": cli.ExitTerminated} {
 		ctx, cancel := context.WithCancelCause(t.Context())
@@ -268,6 +271,7 @@ func (brokenPipe) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 // TestBenchmarkFindsEndpoints: endpoints can come from a target file, and
 // errors of service discovery name the configuration key.
 func TestBenchmarkFindsEndpoints(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	dir := t.TempDir()
 	write := func(name, text string) string {

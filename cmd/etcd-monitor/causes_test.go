@@ -28,6 +28,7 @@ type staged struct {
 
 // The other causes need a machine with CPU time to spare, so they are in TestSoakCauses.
 func TestCauseOfASlowDisk(t *testing.T) {
+	suite.Integration(t)
 	findsCauses(t, "", staged{cause.Disk, 0})
 }
 

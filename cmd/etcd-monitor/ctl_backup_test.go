@@ -9,10 +9,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Backups in an object store go the whole way: saved, counted, checked and restored.
 func TestCtlObjectStore(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	dir := t.TempDir()

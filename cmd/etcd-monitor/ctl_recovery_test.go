@@ -17,6 +17,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // runEtcdutl runs etcdutl if this binary is called by that name.
@@ -209,6 +210,7 @@ func steps(printed string) []step {
 // A cluster that has lost two of three machines works again after somebody has copied
 // the printed commands to the machines that the text names.
 func TestRecoverFromSurvivor(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	s := newSite(t, etcdtest.Binary(t, "3.5"))
 	revision := s.fill()
@@ -225,11 +227,12 @@ func TestRecoverFromSurvivor(t *testing.T) {
 // The log of a member that has crashed does not record its last entry as committed, and etcd 3.4 drops
 // that entry if it is forced to form a new cluster. A member that is stopped in order has no such gap.
 func TestRecoverWithAndWithoutACrash(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for name, crashed := range map[string]bool{"crashed": true, "running": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, etcdtest.OtherRelease(t, "3.4"))
+			s := newSite(t, etcdtest.Binary(t, "3.4"))
 			revision := s.fill()
 			_, err := s.client(0).Defragment(t.Context(), s.urls[0]) // It saves the database.
 			etcdtest.OK(t, err)
@@ -297,6 +300,7 @@ func (s *site) add(machine int, command string) {
 
 // The same from each kind of backup, if no member has its data.
 func TestRecoverFromBackup(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	s := newSite(t, etcdtest.Binary(t, "3.6"))
 	revision := s.fill()

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // result is the output and exit code of a command.
@@ -42,6 +43,7 @@ var changing = regexp.MustCompile(`(?m)^{"level".*|took = \S+|"(revision|raft_te
 // TestCtl runs commands on a configured cluster, with TLS. Those of etcdctl
 // must have the same output and exit code as in etcdctl itself.
 func TestCtl(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})
 	dir := t.TempDir()
 	file := filepath.Join(dir, "monitor.yml")
@@ -181,6 +183,7 @@ func statusOf(t *testing.T, file string, ctl func(stdin string, args ...string) 
 
 // Signals are passed on to etcdctl, and its exit code is returned.
 func TestCtlSignal(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	out := &buffer{}
 	cmd := &exec.Cmd{Path: os.Args[0], Args: []string{"etcd-monitor", "ctl", "--endpoints=" + c.Member(0).ClientURL(), "lock", "l"}, Env: append(os.Environ(), "RUN_AS_PROGRAM=1"), Stdout: out, Stderr: out}
@@ -200,6 +203,7 @@ func TestCtlSignal(t *testing.T) {
 // etcdctl replaces ctl. Signals that were ignored at the start stay ignored, as with
 // nohup, and if ctl is killed, no child is left that could hold a lock.
 func TestCtlIsReplaced(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	out := &buffer{}
 	cmd := &exec.Cmd{
@@ -229,6 +233,7 @@ func TestCtlIsReplaced(t *testing.T) {
 
 // A pipe, as from sops or envsubst, can be read only once.
 func TestCtlConfigurationFromPipe(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	for _, line := range []string{"defrag --dry-run", "census"} {

@@ -14,9 +14,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestALogShowsWhyAMemberIsDown(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "info"})
 	m := c.Member(2)
 	etcdtest.OK(t, m.Stop(t.Context()))

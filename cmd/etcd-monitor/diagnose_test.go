@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // anySpeed keeps a busy machine, on which members are really slow, from changing the verdict.
@@ -48,6 +49,7 @@ func diagnosis(t *testing.T, code int, args string, want ...string) string {
 
 // TestDiagnose breaks a real cluster step by step.
 func TestDiagnose(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 16 << 20, LogLevel: "error"})
 	at := "--endpoints=" + strings.Join(c.Endpoints(), ",")
 	diagnosis(t, cli.ExitOK, at+" --hash", "default is healthy", "The cluster survives one more failure.", "have the same data", "leader")
@@ -76,6 +78,7 @@ func TestDiagnose(t *testing.T) {
 
 // The report says which clients request what from which member.
 func TestDiagnoseClients(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	old, err := grpc.NewClient(strings.TrimPrefix(c.Member(0).ClientURL(), "http://"), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	etcdtest.OK(t, err)
@@ -108,6 +111,7 @@ func TestDiagnoseClients(t *testing.T) {
 
 // An expired certificate prevents the connection, but the report names it.
 func TestDiagnoseExpired(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error", TLS: etcdtest.TLS{Client: true, ServerNotAfter: time.Now().Add(-time.Hour)}})
 	diagnosis(t, exitUnhealthy, "--endpoints="+c.Member(0).ClientURL()+" --cacert="+c.CA().File, "expired", "tls_expired", "openssl s_client -connect 127.0.0.1:")
 }
@@ -119,6 +123,7 @@ func TestDiagnoseNothing(t *testing.T) {
 
 // The second member of a cluster was added and never started, which costs the quorum.
 func TestDiagnoseBeginsWithTheDeepestCause(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	_, err := c.Client(t).MemberAdd(t.Context(), []string{"http://" + freeport.For(t)})

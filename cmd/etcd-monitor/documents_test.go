@@ -28,6 +28,7 @@ const repo = "../.."
 // exporter that monitors it, and an object store. Commands that need what a test does not have
 // (another host, docker, openssl) are in text blocks.
 func TestCommandsOfDocuments(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 3})
 	s3test.Start(t, "bucket")
 	d := newSandbox(t, e)

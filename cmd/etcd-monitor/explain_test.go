@@ -10,6 +10,7 @@ import (
 )
 
 func TestExplain(t *testing.T) {
+	suite.Integration(t)
 	const (
 		log   = "../../internal/judge/logs/testdata/starts/3.7-stall.log.gz"
 		stall = `Mar 04 11:12:13 node-a etcd[812]: {"level":"warn","msg":"slow fdatasync","took":"2s"}`

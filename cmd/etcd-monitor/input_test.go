@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // flagSamples are values other than the default, for flags that take neither 20 nor 20s.
@@ -224,6 +225,7 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 
 // TestFlagsOfWorkloads: a benchmark warns of exactly those options that its report does not list.
 func TestFlagsOfWorkloads(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	for _, kind := range benchmark.Types() {

@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestInvalidYAMLHasAPlace: every reader of YAML names the line, also where its parser does not.
@@ -73,6 +74,7 @@ func onlyJSON(t *testing.T, log string) {
 
 // TestEveryLineHasTheFormat makes others than our logger write to standard error.
 func TestEveryLineHasTheFormat(t *testing.T) {
+	suite.Integration(t)
 	// This Alertmanager sends a second response, about which net/http complains.
 	alertmanager := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, err := http.NewResponseController(w).Hijack()

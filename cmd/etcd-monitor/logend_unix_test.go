@@ -18,6 +18,7 @@ import (
 // TestLogWithoutReader: monitoring goes on if the program that reads the log has ended, as in
 // "etcd-monitor 2>&1 | head".
 func TestLogWithoutReader(t *testing.T) {
+	suite.Integration(t)
 	suite.Starts(t, "etcd-monitor")
 
 	read, write, err := os.Pipe()

@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var (
@@ -20,6 +21,7 @@ var (
 
 // TestManualPromQL lets promtool parse the queries, each as a rule that is named after its place.
 func TestManualPromQL(t *testing.T) {
+	suite.Rules(t)
 	var rules []yamlObject
 	add := func(where, query string) {
 		rules = append(rules, yamlObject{"alert": where, "expr": query})

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestManualExitCodes: the tables of exit codes have each code of their command, with its
@@ -92,6 +93,7 @@ func TestManualErrors(t *testing.T) {
 
 // TestManualSamples compares the output that the manual shows with that of the commands.
 func TestManualSamples(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c, dir := etcdtest.New(t, etcdtest.Options{Members: 3, LogLevel: "error"}), t.TempDir()
 	endpoints := "--endpoints=" + strings.Join(c.Endpoints(), ",")

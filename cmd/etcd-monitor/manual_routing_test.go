@@ -45,6 +45,7 @@ type amRoute struct {
 // TestManualWhoIsNotified compares the table in notifications.md with the routes that amtool
 // chooses, for the bundled configuration and for every combination of channels.
 func TestManualWhoIsNotified(t *testing.T) {
+	suite.Rules(t)
 	routings := everyRouting(t)
 	file := joinRoutings(t, routings)
 	rows := manualTable(t, "notifications.md", "severity | channels | first notification after | repeated every")

@@ -29,6 +29,7 @@ type yamlObject = map[string]any
 
 // TestManualYAML checks each YAML block with the program that it is meant for.
 func TestManualYAML(t *testing.T) {
+	suite.Rules(t)
 	c := newYAMLChecker(t)
 	kinds := map[string]int{}
 	for _, p := range readManual(t) {
@@ -51,6 +52,7 @@ func TestManualYAML(t *testing.T) {
 
 // TestManualYAMLFindsMistakes plants a mistake in each kind of block.
 func TestManualYAMLFindsMistakes(t *testing.T) {
+	suite.Rules(t)
 	c := newYAMLChecker(t)
 	for text, want := range map[string]string{
 		"etcd: {endpoint: [a]}":                                                         "etcd.endpoint",

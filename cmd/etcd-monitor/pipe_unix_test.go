@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestPipe: a command that waits for a pipe to which nobody writes ends with a signal.
@@ -52,6 +53,7 @@ func TestQuotedVariables(t *testing.T) {
 // TestPipeAtReload: each file that a reload reads becomes a pipe in turn. That reload fails, and
 // the next one works.
 func TestPipeAtReload(t *testing.T) {
+	suite.Integration(t)
 	dir := t.TempDir()
 	ca, err := etcdtest.NewCA(dir, "ca")
 	etcdtest.OK(t, err)
@@ -78,6 +80,7 @@ func TestPipeAtReload(t *testing.T) {
 
 // TestPipeAtStart: the configuration can come from a pipe, as with --config.file=<(...).
 func TestPipeAtStart(t *testing.T) {
+	suite.Integration(t)
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	etcdtest.OK(t, syscall.Mkfifo(pipe, 0o600))
 	written := make(chan error, 1)

@@ -173,6 +173,7 @@ func offersJSON(c *kingpin.CmdModel) bool {
 // TestPromiseOfJSON runs every command of ctl with -w json. The fields that released versions
 // printed are still there and have the same type, also if a command of etcdctl became one of ours.
 func TestPromiseOfJSON(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Learners: 1})
 	words := map[string]string{
 		"FILE": filepath.Join(t.TempDir(), "a.db"), "PEER1": c.Member(1).PeerURL(), "CLIENT1": c.Member(1).ClientURL(),

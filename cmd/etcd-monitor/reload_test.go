@@ -147,6 +147,7 @@ func contains(t *testing.T, text string, lines, not []string) {
 
 // TestReload loads valid and invalid files in turn, by signal and over HTTP.
 func TestReload(t *testing.T) {
+	suite.Integration(t)
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, monitorFile(50, "east", "west"))
 	p := program(t, "--config.file="+file, "--web.listen-address=127.0.0.1:0", "--max-leader-changes=7")
@@ -214,6 +215,7 @@ func (p *process) signal(s syscall.Signal) {
 
 // TestSignalWithoutFile: without a configuration file, SIGHUP does nothing.
 func TestSignalWithoutFile(t *testing.T) {
+	suite.Integration(t)
 	p := program(t, "--endpoints=127.0.0.1:1", "--web.listen-address=127.0.0.1:0")
 	p.signal(syscall.SIGHUP)
 	await(t, "the log message about the signal", func() bool { return strings.Contains(p.log.String(), "there is no configuration file to load") })

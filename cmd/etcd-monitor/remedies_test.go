@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestRemediesTest: the command shows what would have been proposed for stored history, also for
@@ -115,6 +116,7 @@ func remember(t *testing.T, file string, from time.Time) {
 }
 
 func TestRemediesResetFindsEndpoints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c, dir := etcdtest.New(t, etcdtest.Options{Members: 1}), t.TempDir()
 	write(t, filepath.Join(dir, "targets.yml"), "- targets: ['"+c.Member(0).ClientURL()+"']\n")

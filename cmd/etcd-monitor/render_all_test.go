@@ -98,6 +98,7 @@ func filesIn(t *testing.T, dir string) map[string]string {
 }
 
 func TestRenderAllForPrometheus(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	r := renderSite(t, `
 etcd: {labels: {team: 'a "b": c'}}
@@ -120,6 +121,7 @@ prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: j
 }
 
 func TestRenderAllLeavesOtherAlertsAlone(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	own := renderSite(t, "{}")
 	ours := renderSite(t, `alerts:

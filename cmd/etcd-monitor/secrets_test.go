@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // canaries are unique secrets to search for.
@@ -46,6 +47,7 @@ func (c *canaries) absent(t *testing.T, where, text string) {
 // and searches for them in the debug log, on every page, in errors about
 // invalid files, and in the output of check config.
 func TestSecretsStaySecret(t *testing.T) {
+	suite.Integration(t)
 	c := &canaries{}
 	right, inFile := c.new("right"), c.new("file")
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{

@@ -83,7 +83,7 @@ func nothingRejected(t *testing.T, hub string, sites []string) {
 }
 
 func TestTwoSitesWithDefaultRules(t *testing.T) {
-	suite.Long(t, "waits for three servers of Prometheus")
+	suite.Integration(t)
 	t.Parallel()
 	hub, native := fleetPrometheus(t, "{}"), filepath.Join(renderSite(t, "{}").dir, "prometheus/etcd-native.rules.yml")
 
@@ -100,7 +100,7 @@ func TestTwoSitesWithDefaultRules(t *testing.T) {
 
 // Both sites follow what render all prints, and call their etcd cluster and its members alike.
 func TestTwoSitesWithTheirLabels(t *testing.T) {
-	suite.Long(t, "waits for the unshortened alert on a lost quorum")
+	suite.Integration(t)
 	t.Parallel()
 	const section = "prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: job='etcd'}\n"
 	hub := fleetPrometheus(t, "{}")

@@ -8,11 +8,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestTerminal: on a terminal, characters that change the direction of a line are written out
 // by every command, those of etcdctl included. Pipes get the text as it is.
 func TestTerminal(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	const key = "gnp\u202egpj"
 	_, err := c.Client(t).Put(t.Context(), key, "v")

@@ -60,6 +60,7 @@ func TestHelpBeginsWithOwnFlags(t *testing.T) {
 // TestBashCompletion completes command lines in bash, with the script that --help tells users
 // to load.
 func TestBashCompletion(t *testing.T) {
+	suite.Integration(t)
 	dir := t.TempDir()
 	self, err := os.Executable()
 	if err == nil {

@@ -30,6 +30,8 @@ type Cluster struct {
 	Operations Operations
 	// DialTimeout limits the time to establish a connection.
 	DialTimeout time.Duration `key:"dial_timeout"`
+	// Network leads to the members; nil means that of the operating system.
+	Network Network `json:"-"`
 	// DiscoverMembers adds the members that are in the member list, but not reached
 	// through any endpoint.
 	DiscoverMembers bool

@@ -25,7 +25,7 @@ var unlisted = strings.Fields(`cluster-active-size cluster-remove-delay cluster-
 // TestFlags asks each version of etcd which flags it has, and what their values must be. With --version,
 // etcd ends as soon as it has parsed them.
 func TestFlags(t *testing.T) {
-	suite.Long(t, "starts four versions of etcd some hundred times each")
+	suite.Integration(t)
 	binaries := map[string]string{"3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
 	for _, minor := range Minors[:3] {
 		binaries[minor] = etcdtest.Binary(t, minor)

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
@@ -63,12 +62,9 @@ func importable(t *testing.T) *goPackages {
 			p.paths = append(p.paths, path)
 		}
 	}
-	compiled, err := buildtest.Script(t.Context(), "compile.sh", append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, p.paths...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	compiled := goList(t, append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, p.paths...)...)
 	exports := map[string]string{}
-	for line := range strings.SplitSeq(compiled, "\n") {
+	for line := range strings.SplitSeq(string(compiled), "\n") {
 		path, file, _ := strings.Cut(line, " ")
 		exports[path] = file
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -38,6 +39,7 @@ func TestParse(t *testing.T) {
 
 // The whole system starts, executes commands and cleans up.
 func TestDemo(t *testing.T) {
+	suite.Integration(t)
 	tmp := t.TempDir()
 	exporter := buildtest.Program(t, buildtest.Exporter)
 	args := []string{"--root=../..", "--exporter=" + exporter}

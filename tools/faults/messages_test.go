@@ -23,7 +23,7 @@ var typical = []string{
 // TestMessages counts what people receive: it replays recorded faults with the shipped rules and routes,
 // and compares the messages with testdata/messages.txt. With -artifacts, it keeps all alerts that fired.
 func TestMessages(t *testing.T) {
-	suite.Long(t, "evaluates hours of rules")
+	suite.Rules(t)
 
 	wanted := typical
 	if names := os.Getenv("ETCD_MONITOR_FAULTS"); names != "" {

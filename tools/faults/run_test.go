@@ -63,7 +63,7 @@ type result struct {
 // TestFaults breaks clusters, several at a time. ETCD_MONITOR_FAULTS are the names
 // of scenarios, separated by commas, or "all"; by default the quick ones.
 func TestFaults(t *testing.T) {
-	suite.Long(t, "waits for minutes; TestDelivery of internal/run/app takes faults from end to end")
+	suite.Alone(t)
 
 	wanted := strings.Split(os.Getenv("ETCD_MONITOR_FAULTS"), ",")
 	all, some := wanted[0] == "all", wanted[0] != ""

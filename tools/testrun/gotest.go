@@ -2,15 +2,16 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -18,92 +19,126 @@ import (
 
 // goTest is how go test is called.
 type goTest struct {
-	program    string
-	flags, env []string
-	verbose    bool
-	out        io.Writer
+	*options
+	program string
+	report  *report
 }
 
-// selection is what one run tests.
-type selection struct {
-	packages []string // in the order in which they start
-	tests    []string // all if empty
-	favoured string   // a package, or ""
-}
-
-// run tests a selection, and prints the output as it comes. Failed tests are in the report, and
-// are not an error.
-func (g goTest) run(ctx context.Context, s selection) (*report, error) {
-	commands, err := g.commands(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-
-	// The race detector writes to files here. On standard error, its report would be lost if the
-	// race is in a program that a test starts and kills.
-	races, err := os.MkdirTemp("", "races-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = os.RemoveAll(races) }()
-	env := slices.Concat(os.Environ(), g.env, []string{
-		fmt.Sprintf("GORACE=%s log_path='%s'", os.Getenv("GORACE"), filepath.Join(races, "race")),
-	})
-
-	r := newReport(g.out, g.verbose)
-	errs := make([]error, len(commands))
-	var running sync.WaitGroup
-	for i, command := range commands {
-		running.Go(func() { errs[i] = follow(ctx, command, env, r) })
-	}
-	running.Wait()
-	r.flush("") // go test may have been killed.
-
-	return r, errors.Join(append(errs, ctx.Err(), r.readRaces(races))...)
-}
-
-// commands returns one command line, or two if a favoured package runs beside others.
-func (g goTest) commands(ctx context.Context, s selection) ([][]string, error) {
-	test := slices.Concat([]string{g.program, "test", "-json"}, g.flags)
-	if len(s.tests) > 0 {
-		test = append(test, "-run", suite.Pattern(s.tests...))
-	}
-	if s.favoured == "" {
-		return [][]string{slices.Concat(test, s.packages)}, nil
-	}
-
-	all, err := g.list(ctx, s.packages...)
-	if err != nil {
-		return nil, err
-	}
-	favoured, err := g.list(ctx, s.favoured)
-	if err != nil {
-		return nil, err
-	}
-
-	others := slices.DeleteFunc(slices.Clone(all), func(p string) bool { return slices.Contains(favoured, p) })
-	if len(others) == 0 || len(others) == len(all) {
-		return [][]string{slices.Concat(test, all)}, nil
-	}
-	return [][]string{slices.Concat(test, favoured), slices.Concat([]string{"nice", "-n", "10"}, test, others)}, nil
-}
-
-// list returns the import paths of packages.
-func (g goTest) list(ctx context.Context, patterns ...string) ([]string, error) {
-	cmd := exec.CommandContext(ctx, g.program, append([]string{"list", "-e"}, patterns...)...)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
+// list returns the packages in the order of their patterns.
+func (g goTest) list(ctx context.Context) ([]*testPackage, error) {
+	const fields = "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"
+	out, err := g.command(ctx, slices.Concat([]string{"list", fields}, g.packages)...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
-	return strings.Fields(string(out)), nil
+
+	var packages []*testPackage
+	for listed := json.NewDecoder(bytes.NewReader(out)); listed.More(); {
+		p := &testPackage{}
+		if err := listed.Decode(p); err != nil {
+			return nil, fmt.Errorf("go list: %w", err)
+		}
+		if err := p.findTiers(); err != nil {
+			return nil, err
+		}
+		packages = append(packages, p)
+	}
+	return packages, nil
 }
 
-// follow runs one go test to its end, and adds its events to the report.
-func follow(ctx context.Context, command, env []string, r *report) error {
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // go test then removes its files.
-	cmd.Env, cmd.Stderr = env, os.Stderr
+// run tests the packages, and prints the output as it comes. Failed tests are in the report, and
+// are not an error.
+func (g goTest) run(ctx context.Context, packages []*testPackage) error {
+	scratch, err := os.MkdirTemp("", "testrun-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }()
+
+	commands, err := g.commands(ctx, packages, scratch)
+	if err != nil {
+		return err
+	}
+
+	// The race detector writes to files. On standard error, its report would be lost if the
+	// race is in a program that a test starts and kills.
+	races := filepath.Join(scratch, "race")
+	for _, cmd := range commands {
+		cmd.Env = append(cmd.Environ(), fmt.Sprintf("GORACE=%s log_path='%s'", os.Getenv("GORACE"), races))
+	}
+
+	err = each(ctx, commands, g.processes, g.follow)
+	g.report.flush() // A test that panicked, ran out of time or was killed has no end of its own.
+	return errors.Join(err, g.report.readRaces(races))
+}
+
+// commands returns what runs the tests. Those of a tier are compiled into the directory first, so
+// that no compiler runs beside a cluster.
+func (g goTest) commands(ctx context.Context, packages []*testPackage, dir string) ([]*exec.Cmd, error) {
+	timeout := "-test.timeout=" + g.timeout.String()
+	if g.tier == "" {
+		return []*exec.Cmd{g.command(ctx, slices.Concat([]string{"test", "-json", timeout}, g.testFlags, g.packages)...)}, nil
+	}
+
+	var builds, runs []*exec.Cmd
+	for i, p := range packages {
+		tests := slices.DeleteFunc(slices.Clone(p.tiers[g.tier]), func(name string) bool { return !g.only.MatchString(name) })
+		if len(tests) == 0 {
+			continue
+		}
+
+		binary := filepath.Join(dir, fmt.Sprintf("%s-%d.test", filepath.Base(p.Dir), i))
+		builds = append(builds, g.command(ctx, slices.Concat([]string{"test", "-c", "-o", binary}, g.testFlags, []string{p.ImportPath})...))
+
+		perProcess := len(tests)
+		if g.apart {
+			perProcess = 1
+		}
+		for names := range slices.Chunk(tests, perProcess) {
+			cmd := g.command(ctx, "tool", "test2json", "-t", "-p", p.ImportPath,
+				binary, "-test.v=test2json", "-test.paniconexit0", timeout, "-test.run="+suite.Pattern(names...))
+			cmd.Dir = p.Dir
+			cmd.Env = append(cmd.Environ(), suite.TierVariable+"="+g.tier)
+			runs = append(runs, cmd)
+		}
+		g.report.expect(p.ImportPath, tests)
+	}
+
+	if err := each(ctx, builds, runtime.GOMAXPROCS(0), (*exec.Cmd).Run); err != nil {
+		return nil, fmt.Errorf("compile the tests: %w", err)
+	}
+	return runs, nil
+}
+
+func (g goTest) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, g.program, args...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // go then removes its files.
+	cmd.Stderr = os.Stderr
+	return cmd
+}
+
+// each calls f for the commands in their order, for at most limit at a time.
+func each(ctx context.Context, commands []*exec.Cmd, limit int, f func(*exec.Cmd) error) error {
+	errs := make([]error, len(commands))
+	slots := make(chan struct{}, limit)
+	var running sync.WaitGroup
+	for i, cmd := range commands {
+		slots <- struct{}{}
+		if ctx.Err() != nil {
+			break
+		}
+		running.Go(func() {
+			errs[i] = f(cmd)
+			<-slots
+		})
+	}
+
+	running.Wait()
+	return errors.Join(append(errs, ctx.Err())...)
+}
+
+// follow runs one command to its end, and adds its events to the report.
+func (g goTest) follow(cmd *exec.Cmd) error {
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -116,7 +151,7 @@ func follow(ctx context.Context, command, env []string, r *report) error {
 	for lines := bufio.NewReader(events); err == nil; {
 		var line string
 		line, err = lines.ReadString('\n')
-		failed = r.add(line) || failed
+		failed = g.report.add(line) || failed
 	}
 
 	// Exit code 1 is how go test reports failed packages. Any other end means that it has not

@@ -1,10 +1,9 @@
-// Command testrun runs go test for make, and decides whether the run has passed.
+// Command testrun runs the tests of one tier for make, and decides whether the run has passed.
 //
 //	testrun [flags] PACKAGES -- FLAGS OF GO TEST
 //
-// It prints what go test alone would have printed, why tests were skipped that a machine should
-// run, and the slowest tests. It repeats a failed test only if repeat.go allows that. With
-// -postpone, it leaves the long tests out and writes down their names; -rest then runs those.
+// Beyond go test, it fails for a data race in a program that a test has started, for a test that
+// no tier would run, and with -skips for a skip that is not listed. It never repeats a test.
 package main
 
 import (
@@ -16,8 +15,11 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"slices"
+	"strings"
 	"syscall"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -33,31 +35,40 @@ func main() {
 }
 
 type options struct {
-	elections, postpone, rest string // files
-	favoured                  string // a package
-	verbose                   bool
-	packages, testFlags       []string
+	tier                string
+	only                regexp.Regexp
+	processes           int
+	apart, verbose      bool
+	timeout             time.Duration
+	skips, results      string // files
+	packages, testFlags []string
 }
 
-func parse(args []string) (options, error) {
-	var o options
+func parse(args []string) (*options, error) {
+	o := &options{}
 	if i := slices.Index(args, "--"); i >= 0 {
 		args, o.testFlags = args[:i], args[i+1:]
 	}
 
 	flags := flag.NewFlagSet("testrun", flag.ContinueOnError)
-	flags.StringVar(&o.elections, "elections", "", "`file` with the tests that may be repeated; none by default")
-	flags.StringVar(&o.postpone, "postpone", "", "leave out the long tests, and list them in this `file`")
-	flags.StringVar(&o.rest, "rest", "", "run the tests that -postpone has listed in this `file`, and no others")
-	flags.StringVar(&o.favoured, "favour", "", "test this `package` from the start, and give all others a lower priority")
+	flags.StringVar(&o.tier, "tier", "", "run the tests of this tier, and no others; the flags of go test then only compile them")
+	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, only the tests whose names match this `expression`")
+	flags.IntVar(&o.processes, "p", 1, "with -tier, how many processes run at a time")
+	flags.BoolVar(&o.apart, "apart", false, "with -tier, one process for each test instead of each package")
+	flags.DurationVar(&o.timeout, "timeout", 20*time.Minute, "the timeout of one process")
+	flags.StringVar(&o.skips, "skips", "", "fail for a skip that this `file` does not list")
+	flags.StringVar(&o.results, "results", "", "write the outcome and the seconds of each test to this `file`")
 	flags.BoolVar(&o.verbose, "v", false, "also print the output of tests that pass")
 	if err := flags.Parse(args); err != nil {
-		return o, err
+		return nil, err
 	}
 
 	o.packages = flags.Args()
-	if o.rest != "" && (o.postpone != "" || len(o.packages) > 0) {
-		return o, errors.New("-rest takes its packages from the file, and postpones nothing")
+	switch {
+	case o.tier != "" && !slices.Contains(suite.Tiers, o.tier):
+		return nil, fmt.Errorf("-tier %s: want one of %s", o.tier, strings.Join(suite.Tiers, ", "))
+	case o.processes < 1:
+		return nil, fmt.Errorf("-p %d: want at least 1", o.processes)
 	}
 	return o, nil
 }
@@ -67,32 +78,21 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	repeatable, err := readElections(o.elections)
+	allowed, err := readSkips(o.skips)
 	if err != nil {
 		return err
 	}
 
-	g := goTest{program: cmp.Or(os.Getenv("GO"), "go"), flags: o.testFlags, verbose: o.verbose, out: out}
-	switch {
-	case o.rest != "":
-		return runRest(ctx, g, o, repeatable)
-	case o.postpone != "":
-		g.env = []string{suite.Quick + "=1"}
-		if err := forgetPostponed(o.postpone); err != nil {
-			return err
-		}
-	}
-
-	r, err := g.run(ctx, selection{packages: o.packages, favoured: o.favoured})
+	g := goTest{options: o, program: cmp.Or(os.Getenv("GO"), "go"), report: newReport(out, o.verbose)}
+	packages, err := g.list(ctx)
 	if err != nil {
 		return err
 	}
-	r.summarize()
 
-	if o.postpone != "" {
-		if err := writePostponed(o.postpone, r); err != nil {
-			return err
-		}
+	errs := []error{g.run(ctx, packages)}
+	g.report.summarize()
+	if o.results != "" {
+		errs = append(errs, g.report.save(o.results))
 	}
-	return judge(ctx, g, r, repeatable)
+	return errors.Join(slices.Concat(errs, g.report.failures(), wrongSkips(g.report, packages, allowed))...)
 }

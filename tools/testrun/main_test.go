@@ -2,9 +2,9 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -20,14 +20,12 @@ type lab struct {
 
 func newLab(t *testing.T) lab {
 	t.Helper()
-	suite.Starts(t, "go test")
-
 	l := lab{t, t.TempDir()}
 	t.Setenv("PLANTED", l.dir)
-	t.Setenv(suite.Quick, "")
+	t.Setenv(suite.TierVariable, "")
 	t.Setenv(suite.SeedVariable, "")
 	t.Setenv("GORACE", "atexit_sleep_ms=0")
-	l.write("elections", "tools/testrun/testdata/planted TestListed it elects\ntools/testrun/testdata/planted TestWalk it elects\n")
+	l.write("skips", "tools/testrun/testdata/planted TestReal takes a day\n")
 	return l
 }
 
@@ -41,10 +39,7 @@ func (l lab) write(name, text string) {
 // expect runs testrun. The verdict is a part of the error, or "" if the run must pass.
 func (l lab) expect(verdict string, args ...string) (output string) {
 	l.t.Helper()
-	args = slices.Concat([]string{"-elections", filepath.Join(l.dir, "elections")}, args, []string{"--", "-count=1", "-vet=off"})
-	if hasRaceDetector() {
-		args = append(args, "-race")
-	}
+	args = append([]string{"-skips", filepath.Join(l.dir, "skips")}, args...)
 
 	var out strings.Builder
 	err := run(l.t.Context(), args, &out)
@@ -54,102 +49,89 @@ func (l lab) expect(verdict string, args ...string) (output string) {
 	return out.String()
 }
 
-func hasRaceDetector() bool {
-	info, _ := debug.ReadBuildInfo()
-	return slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+func needsRaceDetector(t *testing.T) {
+	t.Helper()
+	if out, err := suite.Command(t, "go", "build", "-race", "runtime/cgo").CombinedOutput(); err != nil {
+		t.Skipf("*** NO RACE DETECTOR: that a data race fails the run is not tested: %s ***", out)
+	}
 }
 
 const planted = "./testdata/planted"
 
-func TestOnlyElectionsAreForgiven(t *testing.T) {
-	for _, c := range []struct {
-		faults   string
-		verdict  string
-		repeated bool
-	}{
-		{faults: "none"},
-		{faults: "election", repeated: true},
-		{faults: "election,second election", verdict: "did not pass when it was repeated", repeated: true},
-		{faults: "election,race", verdict: "data races: 1", repeated: true},
-		{faults: "election,unlisted", verdict: "TestUnlisted failed"},
-		{faults: "race", verdict: "data races: 1"},
-		{faults: "race in a child", verdict: "data races: 1"},
-		{faults: "panic", verdict: "panicked"},
-		{faults: "panic of a child", verdict: "TestListed panicked"},
-		{faults: "exit", verdict: "TestListed did not finish"},
-		{faults: "random", verdict: "it is random"},
-		{faults: "before the tests", verdict: "failed outside its tests"},
+func TestVerdicts(t *testing.T) {
+	suite.Rules(t)
+
+	for _, c := range []struct{ tier, fault, verdict string }{
+		{fault: "election"},
+		{fault: "plain", verdict: "TestPlain failed"},
+		{fault: "hidden tier", verdict: "TestThroughVariable never runs"},
+		{tier: "rules", fault: "election"},
+		{tier: "rules", fault: "rules", verdict: "TestThroughFunction failed"},
+		{tier: "rules", fault: "two tiers", verdict: "TestThroughFunction/part never runs"},
+		{tier: "integration", fault: "plain"},
+		{tier: "integration", fault: "election", verdict: "TestReal failed"},
+		{tier: "integration", fault: "race", verdict: "data races: 1"},
+		{tier: "integration", fault: "race in a child", verdict: "data races: 1"},
+		{tier: "integration", fault: "panic", verdict: "TestReal failed"},
+		{tier: "integration", fault: "exit", verdict: "TestReal"},
+		{tier: "integration", fault: "before the tests", verdict: "TestReal did not finish"},
+		{tier: "integration", fault: "listed skip"},
+		{tier: "integration", fault: "other skip", verdict: "TestReal/part was skipped, and is not listed"},
 	} {
-		t.Run(c.faults, func(t *testing.T) {
-			l := newLab(t)
-			if strings.Contains(c.faults, "race") && !hasRaceDetector() {
-				t.Skip("*** NO RACE DETECTOR: that a data race fails the run is not tested ***")
-			}
-			for fault := range strings.SplitSeq(c.faults, ",") {
-				l.write(fault, "")
+		t.Run(c.tier+","+c.fault, func(t *testing.T) {
+			args := []string{"-apart", "-tier=" + c.tier, planted, "--", "-count=1", "-vet=off"}
+			if strings.Contains(c.fault, "race") {
+				needsRaceDetector(t)
+				args = append(args, "-race")
 			}
 
-			out := l.expect(c.verdict, planted)
-			if got := strings.Contains(out, "Once more"); got != c.repeated {
-				t.Errorf("repeated: %t, want %t:\n%s", got, c.repeated, out)
-			}
+			l := newLab(t)
+			l.write(c.fault, "")
+			l.expect(c.verdict, args...)
 		})
 	}
 }
 
 func TestWhatCannotBeTestedFails(t *testing.T) {
-	newLab(t).expect("failed outside its tests", "-favour", planted, planted, "./testdata/none")
+	suite.Rules(t)
+
+	l := newLab(t)
+	l.expect("go list", planted, "./testdata/none")
+	l.expect("compile the tests", "-tier=rules", planted, "--", "-gcflags=-lang=none")
+	l.expect("want one of rules, integration", "-tier=rule", planted)
 }
 
 func TestPrintedCommandRepeatsTheSeed(t *testing.T) {
+	suite.Rules(t)
+
 	l := newLab(t)
 	t.Setenv(suite.SeedVariable, "42")
-	_, command, _ := strings.Cut(l.expect("it is random", planted), suite.Seeded)
+	_, command, _ := strings.Cut(l.expect("TestWalk failed", planted), suite.Seeded)
 	command, _, _ = strings.Cut(command, "\n")
 
 	t.Setenv(suite.SeedVariable, "")
-	out, err := suite.Command(t, "bash", "-c", command).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "bash", "-c", command).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "found with this seed only") {
 		t.Errorf("%s: %v\n%s", command, err, out)
 	}
 }
 
-func TestRestRunsWhatWasPostponed(t *testing.T) {
-	l := newLab(t)
-	list := filepath.Join(l.dir, "postponed")
-	l.expect("run make test first", "-rest", list)
-
-	l.write("3.5", "")
-	l.expect("", "-postpone", list, planted)
-	l.expect("TestReleases failed", "-rest", list)
-
-	l.write("3.7", "") // The first run has tested that one.
-	l.expect("", "-rest", list)
-
-	l.write("another name", "")
-	l.expect("was postponed, and has not run", "-rest", list)
-}
-
-func TestRestRunsNothingElse(t *testing.T) {
-	l := newLab(t)
-	list := filepath.Join(l.dir, "postponed")
-
-	l.expect("", "-postpone", list, planted, "./testdata/namesake")
-	l.expect("namesake TestReleases has run again", "-rest", list)
-}
-
 // A test that is renamed or deleted must leave the list, too.
-func TestElectionsNamesTestsThatExist(t *testing.T) {
-	listed, err := readElections("../../.ci/elections.txt")
+func TestSkipsNameTestsThatExist(t *testing.T) {
+	listed, err := readSkips("../../.ci/skips.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for entry := range listed {
-		files, _ := filepath.Glob(filepath.Join("../..", strings.TrimPrefix(entry.pkg, module), "*_test.go"))
+	for _, entry := range listed {
+		if entry.directory == "*" {
+			continue
+		}
+
+		files, _ := filepath.Glob(filepath.Join("../..", entry.directory, "*_test.go"))
 		declares := func(file string) bool {
 			text, err := os.ReadFile(file)
-			return err == nil && regexp.MustCompile(`(?m)^func `+entry.name+`\(`).Match(text)
+			return err == nil && regexp.MustCompile(`(?m)^func `+strings.ReplaceAll(entry.tests, "*", `\w*`)+`\(`).Match(text)
 		}
 		if !slices.ContainsFunc(files, declares) {
 			t.Errorf("there is no test %s", entry)
@@ -157,14 +139,14 @@ func TestElectionsNamesTestsThatExist(t *testing.T) {
 	}
 }
 
-func TestElectionsNeedAReason(t *testing.T) {
+func TestSkipsNeedAReason(t *testing.T) {
 	l := lab{t, t.TempDir()}
 	for line, want := range map[string]string{
-		"internal/run/app TestA":             "elections:2: want a directory, a test and the reason",
-		"internal/run/app TestA/b it elects": "elections:2: TestA/b is a subtest",
+		"internal/run/app TestA":             "skips:2: want a directory, a test and the reason",
+		"internal/run/app TestA/b it elects": "skips:2: TestA/b is not a pattern",
 	} {
-		l.write("elections", "# a comment\n"+line)
-		if _, err := readElections(filepath.Join(l.dir, "elections")); err == nil || !strings.Contains(err.Error(), want) {
+		l.write("skips", "# a comment\n"+line)
+		if _, err := readSkips(filepath.Join(l.dir, "skips")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", line, err, want)
 		}
 	}

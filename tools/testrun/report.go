@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -29,7 +28,7 @@ const (
 type event struct {
 	Time time.Time
 
-	Action, Package, Test, Output string
+	Action, Package, Test, Output, Key string
 
 	Elapsed float64 // seconds, without subtests that run in parallel
 }
@@ -53,11 +52,11 @@ func compareTests(a, b test) int {
 type outcome string
 
 const (
-	unfinished outcome = ""
-	passed     outcome = "pass"
-	failed     outcome = "fail"
-	skipped    outcome = "skip"
-	postponed  outcome = "postponed"
+	unfinished  outcome = ""
+	passed      outcome = "pass"
+	failed      outcome = "fail"
+	skipped     outcome = "skip"
+	inOtherTier outcome = "other tier"
 )
 
 type result struct {
@@ -66,18 +65,17 @@ type result struct {
 	took    time.Duration
 	output  strings.Builder // what has not been printed yet
 
-	// These two include what its subtests have printed.
-	random, panicked bool
+	reason string // the output of a skipped test
+	inTier bool   // it has named the tier of this run
 }
 
 // report collects the results of a run, and prints the output of tests that fail.
 type report struct {
-	mu       sync.Mutex // guards all of it while events are added
-	out      io.Writer
-	verbose  bool
-	results  map[test]*result
-	packages []string // in the order in which they started
-	races    int
+	mu      sync.Mutex // guards all of it while events are added
+	out     io.Writer
+	verbose bool
+	results map[test]*result
+	races   int
 }
 
 func newReport(out io.Writer, verbose bool) *report {
@@ -104,10 +102,9 @@ func (r *report) add(line string) bool {
 
 	t := test{e.Package, e.Test}
 	switch e.Action {
-	case "start":
-		r.packages = append(r.packages, e.Package)
-		r.of(t).began = e.Time
-	case "run", "cont":
+	case "attr":
+		r.of(t).inTier = r.of(t).inTier || e.Key == suite.TierVariable
+	case "start", "run", "cont":
 		r.of(t).began = e.Time
 	case "build-output":
 		fmt.Fprint(r.out, e.Output)
@@ -119,26 +116,20 @@ func (r *report) add(line string) bool {
 	return e.Action == "fail"
 }
 
-// panics matches how Go begins to report one, also in the log of a program that a test prints.
-var panics = regexp.MustCompile(`(^|\s)(panic|fatal error): `)
+// expect notes tests that must have an outcome in the end.
+func (r *report) expect(pkg string, tests []string) {
+	for _, name := range tests {
+		r.of(test{pkg, name})
+	}
+}
 
 func (r *report) addOutput(t test, text string) {
-	top := r.of(t.top())
-	top.random = top.random || strings.Contains(text, suite.Seeded)
-	top.panicked = top.panicked || panics.MatchString(text)
-
-	if t.name != "" {
-		if !strings.HasPrefix(text, "=== ") {
-			r.of(t).output.WriteString(text)
-		}
-		return
-	}
-
-	if strings.HasPrefix(text, "FAIL") { // A test that panicked or ran out of time has no end of its own.
-		r.flush(t.pkg)
-	}
-	if text != "PASS\n" {
+	switch {
+	case text == "PASS\n", strings.HasPrefix(text, "=== "):
+	case t.name == "":
 		fmt.Fprint(r.out, text)
+	default:
+		r.of(t).output.WriteString(text)
 	}
 }
 
@@ -147,10 +138,16 @@ func (r *report) end(t test, e event) {
 	text := res.output.String()
 	res.output.Reset()
 
-	res.outcome = outcome(e.Action)
-	if res.outcome == skipped && strings.Contains(text, suite.Postponed) {
-		res.outcome = postponed
+	if res.outcome != failed { // A package ends once for each of its processes.
+		res.outcome = outcome(e.Action)
 	}
+	if res.outcome == skipped {
+		res.reason = text
+		if otherTier.MatchString(text) {
+			res.outcome = inOtherTier
+		}
+	}
+
 	res.took = time.Duration(e.Elapsed * float64(time.Second))
 	if !res.began.IsZero() {
 		res.took = max(res.took, e.Time.Sub(res.began))
@@ -158,16 +155,15 @@ func (r *report) end(t test, e event) {
 
 	if r.verbose || res.outcome == failed || (res.outcome == skipped && strings.Contains(text, loud)) {
 		fmt.Fprint(r.out, text)
+	} else if res.inTier && t == t.top() && res.outcome == passed { // A tier takes minutes, and shows its progress.
+		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\n", t, res.took.Seconds())
 	}
 }
 
-// flush prints the output of the unfinished tests of a package, or of all packages for "".
-func (r *report) flush(pkg string) {
+// flush prints the output of the unfinished tests.
+func (r *report) flush() {
 	for _, t := range r.with(unfinished) {
-		if pkg == "" || t.pkg == pkg {
-			fmt.Fprint(r.out, r.of(t).output.String())
-			r.of(t).output.Reset()
-		}
+		fmt.Fprint(r.out, r.of(t).output.String())
 	}
 }
 
@@ -177,15 +173,15 @@ func (r *report) with(o outcome) []test {
 	return slices.DeleteFunc(all, func(t test) bool { return r.results[t].outcome != o })
 }
 
-// readRaces prints and counts the reports that the race detector has written to a directory.
-func (r *report) readRaces(dir string) error {
-	files, err := os.ReadDir(dir)
+// readRaces prints and counts the reports that the race detector has written to its log_path.
+func (r *report) readRaces(logPath string) error {
+	files, err := filepath.Glob(logPath + ".*")
 	if err != nil {
 		return err
 	}
 
 	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(dir, file.Name()))
+		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
@@ -216,7 +212,37 @@ func (r *report) summarize() {
 		fmt.Fprintf(r.out, "%8.1fs  %s\n", r.of(t).took.Seconds(), t)
 	}
 
-	const counts = "%s: %d passed, %d failed, %d skipped, %d left to make test-all\n"
-	fmt.Fprintf(r.out, counts, "\nTests", ofTests[passed], ofTests[failed], ofTests[skipped], ofTests[postponed])
-	fmt.Fprintf(r.out, counts, "Subtests", ofSubtests[passed], ofSubtests[failed], ofSubtests[skipped], ofSubtests[postponed])
+	const counts = "%s: %d passed, %d failed, %d skipped, %d in other tiers\n"
+	fmt.Fprintf(r.out, counts, "\nTests", ofTests[passed], ofTests[failed], ofTests[skipped], ofTests[inOtherTier])
+	fmt.Fprintf(r.out, counts, "Subtests", ofSubtests[passed], ofSubtests[failed], ofSubtests[skipped], ofSubtests[inOtherTier])
+}
+
+// save writes a line for each test and subtest that has run, so that two runs can be compared.
+func (r *report) save(file string) error {
+	var text strings.Builder
+	for _, t := range slices.Concat(r.with(failed), r.with(skipped), r.with(passed)) {
+		if t.name != "" {
+			fmt.Fprintf(&text, "%s %s %.1f\n", r.of(t).outcome, t, r.of(t).took.Seconds())
+		}
+	}
+	return os.WriteFile(file, []byte(text.String()), 0o644)
+}
+
+// failures returns an error for each test that has failed or not finished, and one for the data races.
+func (r *report) failures() (errs []error) {
+	if r.races > 0 {
+		errs = append(errs, fmt.Errorf("data races: %d, see above", r.races))
+	}
+	for _, t := range r.with(unfinished) {
+		if t == t.top() {
+			errs = append(errs, fmt.Errorf("%s did not finish", t))
+		}
+	}
+
+	for _, t := range r.with(failed) {
+		if t == t.top() { // The parent of a subtest has failed with it.
+			errs = append(errs, fmt.Errorf("%s failed", t))
+		}
+	}
+	return errs
 }

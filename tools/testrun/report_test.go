@@ -17,7 +17,7 @@ func TestReport(t *testing.T) {
 {"Action":"skip","Package":"a","Test":"TestSoak"}
 {"Action":"output","Package":"a","Test":"TestMissing","Output":"    *** NO DATABASE ***\n"}
 {"Action":"skip","Package":"a","Test":"TestMissing"}
-{"Action":"output","Package":"a","Test":"TestGood/3.5","Output":"    ` + suite.Postponed + `another release\n"}
+{"Action":"output","Package":"a","Test":"TestGood/3.5","Output":"    ` + suite.OtherTier + `rules\n"}
 {"Action":"skip","Package":"a","Test":"TestGood/3.5"}
 {"Action":"output","Package":"a","Test":"TestBad/part","Output":"    why\n"}
 {"Action":"fail","Package":"a","Test":"TestBad/part","Elapsed":2}
@@ -37,10 +37,10 @@ go: a message of its own
 	want := `    *** NO DATABASE ***
     why
 --- FAIL: TestBad (2.00s)
-panic: test timed out
 FAIL	a	3s
 go: a message of its own
 ok  	b	1s
+panic: test timed out
 
 The slowest tests:
      4.0s  b TestParent
@@ -50,14 +50,15 @@ The slowest tests:
      0.0s  a TestMissing
      0.0s  a TestSoak
 
-Tests: 2 passed, 1 failed, 2 skipped, 0 left to make test-all
-Subtests: 0 passed, 1 failed, 0 skipped, 1 left to make test-all
+Tests: 2 passed, 1 failed, 2 skipped, 0 in other tiers
+Subtests: 0 passed, 1 failed, 0 skipped, 1 in other tiers
 `
 	var out strings.Builder
 	r := newReport(&out, false)
 	for line := range strings.Lines(events) {
 		r.add(line)
 	}
+	r.flush()
 	r.summarize()
 
 	if out.String() != want {

@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // engines returns our engine and the reference.
@@ -91,6 +92,7 @@ func timeless(t *testing.T, c *rpc.Call) string {
 // Both engines get the same responses to the same calls, and etcd counts the same
 // number of requests.
 func TestEnginesAgreeOnResponses(t *testing.T) {
+	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	var answers [2][]*rpc.Call
 	for i, e := range engines() {

@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // roundTrip writes, reads and deletes a key.
@@ -41,6 +42,7 @@ func roundTrip(t *testing.T, c rpc.Conn) {
 }
 
 func TestEtcd(t *testing.T) {
+	suite.Integration(t)
 	for name, o := range map[string]etcdtest.TLS{
 		"plain": {}, "TLS": {Client: true}, "mutual TLS": {Client: true, ClientAuth: true},
 	} {
@@ -52,6 +54,7 @@ func TestEtcd(t *testing.T) {
 }
 
 func TestErrorsOfEtcd(t *testing.T) {
+	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	c := dial(t, cl.Endpoints()[0], nil)
 	call := do(t, c, &rpc.Call{Method: rpc.Put, Request: encode(t, put("", "v"))})[0]
@@ -70,6 +73,7 @@ func authenticate(t *testing.T, cl *etcdtest.Cluster, name, password string) str
 
 // Calls have the current token, which may change on an open connection.
 func TestAuth(t *testing.T) {
+	suite.Integration(t)
 	const password = "secret"
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: password}})
 	var token atomic.Pointer[string]
@@ -97,6 +101,7 @@ func TestAuth(t *testing.T) {
 }
 
 func TestTLSFailures(t *testing.T) {
+	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}})
 	noCertificate := cl.TLSConfig()
 	noCertificate.Certificates = nil
@@ -145,6 +150,7 @@ func TestTLSWithoutHTTP2(t *testing.T) {
 
 // Connections survive a freeze of their member, and end when it is stopped or killed.
 func TestMemberFails(t *testing.T) {
+	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{Members: 1})
 	m := cl.Member(0)
 	get := func() *rpc.Call { return &rpc.Call{Method: rpc.Range, Request: encode(t, get("k"))} }

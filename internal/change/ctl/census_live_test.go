@@ -45,6 +45,7 @@ func liveCensus(ctx context.Context, t *testing.T, c *etcdtest.Cluster, duration
 }
 
 func TestLiveCensus(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=10485760"}})
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints(), MaxCallSendMsgSize: 10 << 20})
 	etcdtest.OK(t, err)
@@ -85,6 +86,7 @@ func TestLiveCensus(t *testing.T) {
 
 // TestLiveCensusLosesItsLeader: the time is over before the follower reports it.
 func TestLiveCensusLosesItsLeader(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 2, Election: 500 * time.Millisecond, Heartbeat: 50 * time.Millisecond})
 	leader, err := c.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
@@ -96,6 +98,7 @@ func TestLiveCensusLosesItsLeader(t *testing.T) {
 }
 
 func TestLiveCensusNeedsAllKeys(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{
 		RootPassword: "secret",
 		Users:        []etcdtest.User{{Name: "some", Password: "secret", Roles: []string{"some"}}, {Name: "all", Password: "secret", Roles: []string{"all"}}},

@@ -16,10 +16,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestCensus counts backups of a real cluster: plain, packed, and with an earlier census.
 func TestCensus(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	client, endpoints := c.Client(t), "--endpoints="+strings.Join(c.Endpoints(), ",")
 	dir := t.TempDir()
@@ -111,6 +113,7 @@ func TestCensus(t *testing.T) {
 
 // TestCensusOfCluster: a new snapshot is counted and removed, also of a cluster that is full.
 func TestCensusOfCluster(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20})
 	work := t.TempDir()
 	count := func() {

@@ -13,13 +13,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // All commands that count a backup find the keys and the revision that etcd reports.
 func TestCountsAgreeWithEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	t.Run("3.7", func(t *testing.T) { countThroughHistory(t, "") })
-	t.Run("3.4", func(t *testing.T) { countThroughHistory(t, etcdtest.OtherRelease(t, "3.4")) })
+	t.Run("3.4", func(t *testing.T) { countThroughHistory(t, etcdtest.Binary(t, "3.4")) })
 }
 
 func countThroughHistory(t *testing.T, binary string) {
@@ -72,6 +74,7 @@ func compareCounts(t *testing.T, c *etcdtest.Cluster, when string) string {
 
 // The time and the cluster of a backup are facts only if its own record has them.
 func TestOriginWithoutRecord(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	file, other := filepath.Join(savedBackup(t), "a.db"), filepath.Join(savedBackup(t), "a.db")
 	replaced, err := backup.Describe(t.Context(), file)

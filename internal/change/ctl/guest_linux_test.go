@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // entry is a file or a directory, as another tool sees it.
@@ -181,6 +182,7 @@ func (s foreignDirectory) ctl(args ...string) (errs string) {
 
 // TestGuest: whatever we do with the backups of another tool, it sees the same afterwards.
 func TestGuest(t *testing.T) {
+	suite.Integration(t)
 	ours := filepath.Join(savedBackup(t), "a.db")
 	snapshot, err := os.ReadFile(ours)
 	etcdtest.OK(t, err)
@@ -276,6 +278,7 @@ func testEarlierRecords(t *testing.T, s foreignDirectory, record []byte) {
 
 // The runbooks advise to save a backup where the others are.
 func TestSaveAsGuest(t *testing.T) {
+	suite.Integration(t)
 	c, server := etcdtest.New(t, etcdtest.Options{Members: 1}), s3test.Start(t, "etcd")
 	local := filepath.Join(t.TempDir(), "snapshots")
 	for _, s := range []foreignDirectory{
@@ -297,6 +300,7 @@ func TestSaveAsGuest(t *testing.T) {
 
 // A file of somebody else is not moved, whatever its name.
 func TestGuestLeavesOtherFiles(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	snapshot, err := os.ReadFile(filepath.Join(savedBackup(t), "a.db"))
 	etcdtest.OK(t, err)

@@ -27,6 +27,7 @@ func storedPod() string {
 // TestKubernetesIsRecognisedAlike passes the same databases to census and restore. They come from
 // one member, so that the free pages of each still contain the keys of the one before.
 func TestKubernetesIsRecognisedAlike(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const (
 		secret  = "k8s:enc:kms:v2:provider:x"
@@ -92,6 +93,7 @@ func TestKubernetesIsRecognisedAlike(t *testing.T) {
 // If a packed backup cannot be unpacked, restore warns, and prints the commands that are safe for
 // Kubernetes.
 func TestKubernetesIsUnknown(t *testing.T) {
+	suite.Integration(t)
 	file := filepath.Join(savedBackup(t), "a.db")
 	etcdtest.OK(t, suite.Command(t, "gzip", file).Run())
 

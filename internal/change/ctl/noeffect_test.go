@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // commandSamples has for each of our commands arguments with which it changes no member, and the
@@ -95,6 +96,7 @@ func connection(t *testing.T, flags ...string) any {
 
 // TestEveryFlagOfCtlHasAnEffectOrAWarning gives each of our commands each of its flags, and the global ones.
 func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
+	suite.Integration(t)
 	ctlLab(t)
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -149,6 +151,7 @@ var varying = regexp.MustCompile(`[0-9a-f. ]+|[KM]i?B`)
 
 // TestFormatsOfCtl: a command warns of exactly those formats in which it prints the same as in simple.
 func TestFormatsOfCtl(t *testing.T) {
+	suite.Integration(t)
 	ctlLab(t)
 	for _, g := range commands() {
 		line := g.name + " " + commandSamples[g.name].args
@@ -169,6 +172,7 @@ func TestFormatsOfCtl(t *testing.T) {
 
 // TestFlagsOfCtlThatDependOnOthers: the warning leaves the exit code as it is.
 func TestFlagsOfCtlThatDependOnOthers(t *testing.T) {
+	suite.Integration(t)
 	ctlLab(t)
 	for line, want := range map[string]string{
 		"snapshot save - --no-proof":                 "--no-proof: has no effect",

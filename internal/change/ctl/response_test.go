@@ -9,10 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestResponsesOfEtcdctl: the commands that replace those of etcdctl also print what those print.
 func TestResponsesOfEtcdctl(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	ctl := func(format string, args ...any) string {

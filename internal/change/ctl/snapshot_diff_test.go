@@ -13,10 +13,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSnapshotDiff compares backups of real clusters: plain, packed, in an object store and damaged.
 func TestSnapshotDiff(t *testing.T) {
+	suite.Integration(t)
 	east, west := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})
 	server := httptest.NewServer(s3test.NewMemory(nil))
 	defer server.Close()

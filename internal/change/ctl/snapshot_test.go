@@ -25,6 +25,7 @@ func savedBackup(t *testing.T, flags ...string) string {
 
 // What scripts do to a backup afterwards. The test restore counts only for the same content.
 func TestBackupPackedLater(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	tested, other := savedBackup(t), savedBackup(t, "--no-proof")
 	type step struct {
@@ -67,6 +68,7 @@ func TestBackupPackedLater(t *testing.T) {
 
 // Command lines for etcdctl and etcdutl either fail, or warn that nothing was restored.
 func TestRestoreOnlyPrints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)
 	file, data := filepath.Join(dir, "a.db"), filepath.Join(dir, "data")
@@ -93,6 +95,7 @@ func TestRestoreOnlyPrints(t *testing.T) {
 
 // If another tool replaces a backup, the record beside it has the members of the old one.
 func TestRestoreIgnoresStaleRecord(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	file, other := filepath.Join(savedBackup(t), "a.db"), filepath.Join(savedBackup(t), "a.db")
 	r, err := backup.Describe(t.Context(), other)

@@ -186,6 +186,7 @@ func (l storeLab) restore(ctx context.Context, t *testing.T, url string, _ *s3te
 
 // What the commands say about a store is true.
 func TestCtlStoreAsItBehaves(t *testing.T) {
+	suite.Integration(t)
 	l := newStoreLab(t)
 	store := s3test.NewMemory(l.objects)
 	store.Versioned = true

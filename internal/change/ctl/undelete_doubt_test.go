@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // printedCommands returns the arguments of the commands in a text that follow a pattern.
@@ -82,6 +83,7 @@ func (l *undeleteLab) act(prefix, script string) []string {
 }
 
 func TestUndeleteDoesNotGuess(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	shared := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	for _, c := range []struct {
@@ -139,6 +141,7 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 }
 
 func TestUndeleteSaysWhereTheRestIs(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l, dir := newUndeleteLab(t, etcdtest.Options{Members: 1}), filepath.Join(t.TempDir(), "our backups")
 	etcdtest.OK(t, os.Mkdir(dir, 0o700))

@@ -8,10 +8,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestUndeleteObjects has what needs no API server. TestKubernetesUndelete in deploy has a real one.
 func TestUndeleteObjects(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	const object = `{"apiVersion":"v1","kind":%q,"metadata":{"name":%q,"uid":%[2]q%s}}`
@@ -58,6 +60,7 @@ func TestUndeleteObjects(t *testing.T) {
 }
 
 func TestUndeleteWithoutOwnerReferences(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	const object = `{"apiVersion":"v1","kind":"Any","metadata":{"uid":%q,"annotations":{"kubernetes.io/service-account.name":"a"}},` +
@@ -88,6 +91,7 @@ func TestUndeleteWithoutOwnerReferences(t *testing.T) {
 }
 
 func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	for i, c := range []struct{ script, says string }{

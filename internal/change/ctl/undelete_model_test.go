@@ -27,6 +27,7 @@ import (
 const fewTxnOps = "--max-txn-ops=5"
 
 func TestUndeleteAgainstModel(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	walkUndelete(t, etcdtest.Options{Members: 1, ExtraFlags: []string{fewTxnOps}}, 5)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // undeleteLab is a cluster with a client.
@@ -141,6 +142,7 @@ func (o *onPlan) WriteString(text string) (int, error) {
 }
 
 func TestUndeleteFromHistory(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	l.put("/old", "1")
@@ -174,6 +176,7 @@ func TestUndeleteFromHistory(t *testing.T) {
 
 // A key that was overwritten is not brought back, but its owner learns where the old value is.
 func TestUndeleteOfOverwrittenKeys(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	l.put("/routes/same", "1")
@@ -196,6 +199,7 @@ func TestUndeleteOfOverwrittenKeys(t *testing.T) {
 }
 
 func TestUndeleteWhileKeysAndLeasesChange(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	for flag, created := range map[string]string{"--no-without-lease": "2 of 4", "--without-lease": "3 of 4"} {
@@ -225,6 +229,7 @@ func TestUndeleteWhileKeysAndLeasesChange(t *testing.T) {
 }
 
 func TestUndeleteFromBackup(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l, dir := newUndeleteLab(t, etcdtest.Options{Members: 1}), t.TempDir()
 	configuration := filepath.Join(t.TempDir(), "monitor.yml")
@@ -287,6 +292,7 @@ func packBackup(t *testing.T, file string) string {
 }
 
 func TestUndeleteFromAnotherCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	other, l := newUndeleteLab(t, etcdtest.Options{Members: 1}), newUndeleteLab(t, etcdtest.Options{Members: 1})
 	file := filepath.Join(t.TempDir(), "other.db")
@@ -308,6 +314,7 @@ func TestUndeleteFromAnotherCluster(t *testing.T) {
 }
 
 func TestUndeleteWithinLimitsOfRequests(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=8000000"}})
 	l.fill("/a/", 200, 3000, 100)
@@ -334,6 +341,7 @@ func TestUndeleteWithinLimitsOfRequests(t *testing.T) {
 }
 
 func TestUndeleteNearTheQuota(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const quota = 16 << 20
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1, QuotaBytes: quota})
@@ -395,6 +403,7 @@ func (c cancelling) Write(text []byte) (int, error) {
 }
 
 func TestUndeleteInterrupted(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	l.fill("/a/", 300, 20000, 50)

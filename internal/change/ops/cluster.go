@@ -73,7 +73,9 @@ func Open(o Options) (*Cluster, error) {
 	}
 	return &Cluster{
 		opts: o, observer: observer, conns: map[string]*etcd.Conn{}, names: map[cluster.ID]string{},
-		metrics: membermetrics.New(membermetrics.Options{Cluster: o.Cluster.Name, DialTimeout: o.Cluster.DialTimeout}),
+		metrics: membermetrics.New(membermetrics.Options{
+			Cluster: o.Cluster.Name, DialTimeout: o.Cluster.DialTimeout, Network: o.Cluster.Network,
+		}),
 	}, nil
 }
 

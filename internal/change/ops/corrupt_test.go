@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // hashed gives each member the data that its letter stands for; with "-", it was not compared. It
@@ -134,6 +135,7 @@ func TestUncomparedIsMentioned(t *testing.T) {
 
 // TestCorruptCluster compares real members, and locks them under the alarm.
 func TestCorruptCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{})
 	ours, other := open(t, c, "alice"), open(t, c, "bob")

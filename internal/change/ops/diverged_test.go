@@ -11,11 +11,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A compaction at the revision of a member that is ahead misses the others. Every operation gets a
 // new connection, as a command does, so it has to find the difference in its first round.
 func TestDivergedRevisions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, c.Put(ctx, 30, 10))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // downgrading enables a downgrade. Only the last member reports it, as if all others already
@@ -73,6 +74,7 @@ func TestAllowDowngrade(t *testing.T) {
 // TestDowngrade: as soon as the operation is done, members start with the older version. When
 // all of them run it, the operation is refused.
 func TestDowngrade(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 2, Binary: etcdtest.Binary(t, "3.6")})
 	older, ours := etcdtest.Binary(t, "3.5"), open(t, c, "alice")

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // release sets the version of all members that answer.
@@ -184,12 +185,13 @@ func TestHalted(t *testing.T) {
 // TestReplaceMember replaces dead members of real clusters, whose checks have etcd's
 // defaults. Either that succeeds, or nothing is changed.
 func TestReplaceMember(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 5}
 			if release != "3.7" {
-				o.Binary = etcdtest.OtherRelease(t, release)
+				o.Binary = etcdtest.Binary(t, release)
 			}
 			c := etcdtest.New(t, o)
 			ours := open(t, c, "alice")
@@ -274,6 +276,7 @@ func TestRequests(t *testing.T) {
 
 // etcd gives a member that is added again within the same second the ID of the removed one.
 func TestAddAgainAtOnce(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := open(t, etcdtest.New(t, etcdtest.Options{Members: 1}), "alice")
 	_, err := c.Observe(t.Context())
@@ -288,6 +291,7 @@ func TestAddAgainAtOnce(t *testing.T) {
 
 // The member is added all the same, but later commands know it only by its ID.
 func TestNameNotStored(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := open(t, etcdtest.New(t, etcdtest.Options{Members: 1}), "alice")
 	o := AddToCluster{Member: "new", PeerURLs: []string{"http://127.0.0.1:1"}}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const smallQuota = 4 << 20
@@ -53,12 +54,13 @@ func overfill(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 // TestNotesAtTheQuota: no note raises NOSPACE. If the configured quota is wrong, so that the lock
 // does, an operation either ends the alarm or fails.
 func TestNotesAtTheQuota(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1, QuotaBytes: smallQuota}
 			if release != "3.7" {
-				o.Binary = etcdtest.OtherRelease(t, release)
+				o.Binary = etcdtest.Binary(t, release)
 			}
 			e := etcdtest.New(t, o)
 			client := e.Client(t)
@@ -145,6 +147,7 @@ func writeAllNotes(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 
 // TestMemberLostAtTheEnd: all steps succeed, but a member that they did not touch has died.
 func TestMemberLostAtTheEnd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := open(t, e, "alice")

@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -68,6 +69,7 @@ func done(t testing.TB, c *Cluster, o Operation, p Plan) Result {
 // TestRealCluster takes one cluster through the operations, up to its quota and
 // back.
 func TestRealCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20})
 	ours := open(t, c, "alice")
@@ -241,6 +243,7 @@ func testJobs(t *testing.T, ours *Cluster) {
 // TestLockNeedsRoot: without the permission, nothing says that a lock was left
 // behind.
 func TestLockNeedsRoot(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	etcdtest.OK(t, e.EnableAuth(t.Context(), etcdtest.Auth{RootPassword: "secret", Users: []etcdtest.User{{Name: "watcher", Password: "w"}}}))
@@ -259,6 +262,7 @@ func TestLockNeedsRoot(t *testing.T) {
 // TestWithheldPassword: a password is not sent to a discovered address without TLS. The
 // plan says that, and does not call the members unreachable.
 func TestWithheldPassword(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 3, Auth: etcdtest.Auth{RootPassword: "secret"}})
 	ours, err := Open(Options{Cluster: config.Cluster{

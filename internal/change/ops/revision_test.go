@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A finding about the revision lasts an hour, which is when the repairs are made.
 func TestRevisionBlocksNoRepair(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx := t.Context()
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})

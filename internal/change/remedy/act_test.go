@@ -23,6 +23,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -140,6 +141,7 @@ func fullOfHistory(t *testing.T, client *clientv3.Client) {
 // TestAct: on clusters of every release, under load, each policy mends its problem without a hand.
 // Two exporters do it once.
 func TestAct(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
@@ -197,6 +199,7 @@ func attemptsIn(t *testing.T, client *clientv3.Client) []ops.Attempt {
 // TestActOnDisks: on clusters of every release, under load, a fragmented database is defragmented,
 // and the leadership moves off a slow disk.
 func TestActOnDisks(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
@@ -240,13 +243,14 @@ func clusterOf(t *testing.T, release string, quota int64) *etcdtest.Cluster {
 	t.Helper()
 	o := etcdtest.Options{QuotaBytes: quota, LogLevel: "error"}
 	if release != "" {
-		o.Binary = etcdtest.OtherRelease(t, release)
+		o.Binary = etcdtest.Binary(t, release)
 	}
 	return etcdtest.New(t, o)
 }
 
 // TestSwitch: a dry run also stops a remedy that is under way, after its current step.
 func TestSwitch(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
 	etcdtest.OK(t, c.Waste(t.Context(), 30))
@@ -273,6 +277,7 @@ func TestSwitch(t *testing.T) {
 
 // TestApproval: a policy that needs an approval does nothing without one.
 func TestApproval(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
 	etcdtest.OK(t, c.Waste(t.Context(), 30))
@@ -324,6 +329,7 @@ func TestApproval(t *testing.T) {
 // TestGiveUp: what forbids a remedy is respected, and nothing is changed: a lock that a crash has
 // left behind, a clock that was set back, and three failures.
 func TestGiveUp(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 128 << 20, LogLevel: "error"})
 	etcdtest.OK(t, c.Waste(t.Context(), 60))

@@ -26,7 +26,7 @@ import (
 // compacted. The remedy is given up, says what is left to do, and defragments nobody. As soon as
 // the member is back, the next remedy mends the rest.
 func TestLeaderLostAfterCompaction(t *testing.T) {
-	suite.Long(t, "repeats the remedy of TestAct without its leader")
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 48 << 20, LogLevel: "info"})
 	client := c.Client(t)

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -150,8 +151,9 @@ func counted(s Size) Size {
 // TestCount compares a census with a full read of a real cluster, before and after
 // compaction and defragmentation, with the oldest and the newest format.
 func TestCount(t *testing.T) {
+	suite.Integration(t)
 	t.Run("3.7", func(t *testing.T) { count(t, etcdtest.Options{Members: 1}) })
-	t.Run("3.4", func(t *testing.T) { count(t, etcdtest.Options{Members: 1, Binary: etcdtest.OtherRelease(t, "3.4")}) })
+	t.Run("3.4", func(t *testing.T) { count(t, etcdtest.Options{Members: 1, Binary: etcdtest.Binary(t, "3.4")}) })
 }
 
 func count(t *testing.T, o etcdtest.Options) {

@@ -159,6 +159,7 @@ func modelDiff(before, after map[string]modelKey, prefix string) (list []KeyDiff
 
 // TestDiffAgainstModel compares every pair of backups of a random history, in both orders.
 func TestDiffAgainstModel(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
 	backups := randomHistory(t, c, suite.Random(t))
 
@@ -202,6 +203,7 @@ func TestDiffAgainstModel(t *testing.T) {
 }
 
 func TestDiffGroups(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
 	fill(t, c)
 	before := save(t, c)
@@ -232,6 +234,7 @@ func TestDiffGroups(t *testing.T) {
 }
 
 func TestDiffOrigins(t *testing.T) {
+	suite.Integration(t)
 	history := func(keys ...string) (files []string) {
 		c := etcdtest.New(t, etcdtest.Options{Members: 1}).Client(t)
 		for _, key := range keys {

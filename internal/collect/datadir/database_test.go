@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // onEveryRelease runs a test with a cluster of one member.
@@ -21,7 +22,7 @@ func onEveryRelease(t *testing.T, test func(*testing.T, *etcdtest.Cluster)) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1}
 			if release != "3.7" {
-				o.Binary = etcdtest.OtherRelease(t, release)
+				o.Binary = etcdtest.Binary(t, release)
 			}
 			test(t, etcdtest.New(t, o))
 		})
@@ -49,6 +50,7 @@ func saved(t *testing.T, c *etcdtest.Cluster) Directory {
 }
 
 func TestFilesSayWhatEtcdSays(t *testing.T) {
+	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		ctx, client, m := t.Context(), c.Client(t), c.Member(0)
 		id := cluster.ID(m.ID())
@@ -86,6 +88,7 @@ func TestFilesSayWhatEtcdSays(t *testing.T) {
 }
 
 func TestDifference(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ours, twin := etcdtest.New(t, etcdtest.Options{Members: 1}), etcdtest.New(t, etcdtest.Options{Members: 1})
 	do(t, twin.Client(t), clientv3.OpPut("a", "1"), clientv3.OpPut("b", "other"))

@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // logOf returns a log with records, each of which is a type and the data.
@@ -129,6 +130,7 @@ func TestLogBehindDatabase(t *testing.T) {
 
 // The files of a real member are intact, unless its log is from an earlier time.
 func TestOlderLogOfEtcd(t *testing.T) {
+	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		m := c.Member(0)
 		file := filepath.Join(m.DataDir(), "member", oldest)

@@ -13,10 +13,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestPagesSayWhatBoltSays reads a database with branches and with values of many pages.
 func TestPagesSayWhatBoltSays(t *testing.T) {
+	suite.Integration(t)
 	onEveryRelease(t, func(t *testing.T, c *etcdtest.Cluster) {
 		etcdtest.OK(t, c.Put(t.Context(), 500, 300))
 		do(t, c.Client(t), clientv3.OpPut("large", strings.Repeat("x", 1<<20)))

@@ -43,6 +43,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestNothingStaysAfterKill(t *testing.T) {
+	suite.Integration(t)
 	for _, fileSystem := range []string{volumeOf(t.TempDir()).fileSystem, "zfs"} {
 		dir := t.TempDir()
 		cmd := suite.Command(t, os.Args[0], "hold", dir, fileSystem)
@@ -75,6 +76,7 @@ func TestAbandonedSegmentIsRemoved(t *testing.T) {
 }
 
 func TestRunningMember(t *testing.T) {
+	suite.Integration(t)
 	member := etcdtest.New(t, etcdtest.Options{Members: 1}).Member(0)
 	c := configFor(filepath.Dir(member.DataDir()))
 	c.Force, c.Duration = false, time.Millisecond
@@ -162,6 +164,7 @@ func slowed(t *testing.T, delay string, result any, command ...string) {
 
 // TestKnownTime replaces the syncs with a delay, so that the load on the disk does not matter.
 func TestKnownTime(t *testing.T) {
+	suite.Integration(t)
 	var r Report
 	slowed(t, "retval=0:delay_exit=50000", &r, os.Args[0], "measure", t.TempDir(), "1s")
 	if r.Sync.Min == nil || *r.Sync.Min < 0.05 || *r.Sync.Min > 0.075 || r.Sync.P99 != nil || strings.HasPrefix(r.Verdict, Pass) {

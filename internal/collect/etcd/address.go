@@ -92,8 +92,13 @@ func Network(endpoint string) (network, address string) {
 }
 
 // DialHost is d.DialContext, except that localhost also means ::1. On hosts with IPv6 only,
-// etcd listens there, and many hosts files have only 127.0.0.1 for that name.
-func DialHost(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error) {
+// etcd listens there, and many hosts files have only 127.0.0.1 for that name. If via is not nil,
+// it makes the connection.
+func DialHost(ctx context.Context, via config.Network, d *net.Dialer, network, address string) (net.Conn, error) {
+	if via != nil {
+		return via.Dial(ctx, d, network, address)
+	}
+
 	conn, err := d.DialContext(ctx, network, address)
 	if host, port, _ := net.SplitHostPort(address); err != nil && host == "localhost" {
 		if other, no := d.DialContext(ctx, network, net.JoinHostPort("::1", port)); no == nil {

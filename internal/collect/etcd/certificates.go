@@ -30,9 +30,9 @@ const (
 	maxChain = 8
 )
 
-// handshakeLimiter spreads the handshakes of all clusters that only look at certificates. With RSA, each takes
+// NewHandshakeLimiter returns a limit for the handshakes that only look at certificates. With RSA, each takes
 // milliseconds of CPU: a thousand within seconds would make the calls to healthy members time out.
-var handshakeLimiter = rate.NewLimiter(20, 50)
+func NewHandshakeLimiter() *rate.Limiter { return rate.NewLimiter(20, 50) }
 
 // certificates holds the certificates last seen.
 type certificates struct {
@@ -158,7 +158,7 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	})
 	d.background.Go(func() {
 		for _, a := range addresses {
-			if handshakeLimiter.Wait(d.ctx) == nil {
+			if d.opts.Handshakes.Wait(d.ctx) == nil {
 				d.background.Go(func() { d.fetchCertificates(a) })
 			}
 		}

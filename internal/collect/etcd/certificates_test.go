@@ -18,10 +18,12 @@ func TestRechecksAreSpread(t *testing.T) {
 	t.Parallel()
 	const clusters, members = 20, 3
 	var dialled atomic.Int64
+	handshakeLimiter := NewHandshakeLimiter()
 	began := time.Now()
 	for range clusters {
 		d, err := NewDialer(Options{
-			Cluster: config.Cluster{DialTimeout: time.Minute},
+			Cluster:    config.Cluster{DialTimeout: time.Minute},
+			Handshakes: handshakeLimiter,
 			Control: func(context.Context, string, string, syscall.RawConn) error {
 				if n, most := dialled.Add(1), handshakeLimiter.Burst()+int(time.Since(began).Seconds()*float64(handshakeLimiter.Limit()))+1; int(n) > most {
 					t.Errorf("%d handshakes after %v, want at most %d", n, time.Since(began), most)

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // connTo returns a connection to that URL.
@@ -84,6 +85,7 @@ func TestCallsEndWithTheHost(t *testing.T) {
 
 // Streams carry messages both ways, end with the caller, and report errors.
 func TestStreams(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	c := connTo(t, e.Endpoints()[0])
 	snapshot, err := c.Maintenance.Snapshot(t.Context(), &pb.SnapshotRequest{})

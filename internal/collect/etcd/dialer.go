@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -28,6 +30,9 @@ type Options struct {
 
 	LocalTimeout        time.Duration
 	LinearizableTimeout time.Duration
+
+	// Handshakes is from NewHandshakeLimiter, and shared by the clusters of a fleet; nil means one of its own.
+	Handshakes *rate.Limiter
 
 	Resolver *net.Resolver // nil means the system's
 	// Control, if set, has the last word before each connection, after the checks of
@@ -58,6 +63,7 @@ func NewDialer(o Options) (*Dialer, error) {
 	if o.LinearizableTimeout <= 0 {
 		o.LinearizableTimeout = LinearizableTimeout
 	}
+	o.Handshakes = cmp.Or(o.Handshakes, NewHandshakeLimiter())
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	log := o.Logger.With("cluster", o.Cluster.Name)
 	trust, err := newTrust(o.Cluster.TLS, log)

@@ -215,7 +215,7 @@ func (d *Dialer) dialFuncFor(a Address) dialFunc {
 			return d.opts.Control(ctx, network, address, raw)
 		}
 
-		conn, err := DialHost(ctx, &dialer, network, host)
+		conn, err := DialHost(ctx, d.opts.Cluster.Network, &dialer, network, host)
 		if err == nil && strings.HasPrefix(host, "localhost:") {
 			d.logLocalhost(a.URL, conn.RemoteAddr().String())
 		}

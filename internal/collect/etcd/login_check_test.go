@@ -6,10 +6,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A login counts as unused once authentication is turned off, although etcd accepts the old token.
 func TestAuthenticationIsTurnedOff(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "secret"}})
 	d, err := NewDialer(Options{Cluster: config.Cluster{DialTimeout: time.Minute, Auth: config.Auth{Username: "root", Password: "secret"}}, LocalTimeout: time.Minute})

@@ -10,11 +10,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Watches that end after each batch, one after the other, deliver every change:
 // etcd sends old ones 1,000 revisions at a time, and splits what is large.
 func TestWatchesResumeWhereDeliveryStopped(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	cl := e.Client(t)
 	first, err := cl.Get(t.Context(), "a")

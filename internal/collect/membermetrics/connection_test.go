@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // over reads the metrics at a URL with TLS, when there is also a connection for gRPC, and reports
@@ -37,12 +38,13 @@ func over(t *testing.T, url string, member cluster.ID, files config.TLS) (m Metr
 
 // TestOneConnection: with TLS, every release of etcd serves its metrics over the connection for gRPC.
 func TestOneConnection(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", ""} {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true}}
 			if release != "" {
-				o.Binary = etcdtest.OtherRelease(t, release)
+				o.Binary = etcdtest.Binary(t, release)
 			}
 			c := etcdtest.New(t, o)
 			pair := c.ClientCert()

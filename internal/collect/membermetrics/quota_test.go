@@ -10,11 +10,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // The quota is read from the members' own metrics only if their Status does not
 // include it.
 func TestQuotaOfReleases(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const quota = 16 << 20
 	for _, r := range []struct {
@@ -25,7 +27,7 @@ func TestQuotaOfReleases(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{QuotaBytes: quota}
 			if r.version != "" {
-				o.Binary = etcdtest.OtherRelease(t, r.version)
+				o.Binary = etcdtest.Binary(t, r.version)
 			}
 			c := monitor(t, etcdtest.New(t, o).Endpoints())
 			members := c.observe(t).Members

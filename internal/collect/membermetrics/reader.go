@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 const (
@@ -24,10 +25,11 @@ const (
 
 // Options of a Reader.
 type Options struct {
-	Cluster     string        // name of the cluster, for the log
-	Logger      *slog.Logger  // nil disables logging
-	DialTimeout time.Duration // for establishing a connection; 0 means only Timeout applies
-	Timeout     time.Duration // for reading a member's metrics; 0 means 5 s
+	Cluster     string         // name of the cluster, for the log
+	Logger      *slog.Logger   // nil disables logging
+	DialTimeout time.Duration  // for establishing a connection; 0 means only Timeout applies
+	Timeout     time.Duration  // for reading a member's metrics; 0 means 5 s
+	Network     config.Network // as in config.Cluster
 }
 
 // Metrics holds the latest metrics of one target.

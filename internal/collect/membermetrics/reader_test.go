@@ -20,11 +20,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDigestOfRealMembers: digests are read, also updated by other readers of the metrics,
 // and attributed to the right member.
 func TestDigestOfRealMembers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{MetricsListener: true})
 	etcdtest.OK(t, e.Put(t.Context(), 20, 100))

@@ -73,7 +73,7 @@ func (r *Reader) newClient(s *source, secure *tls.Config) *http.Client {
 	}
 
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return etcd.DialHost(ctx, &d, network, address)
+		return etcd.DialHost(ctx, r.opts.Network, &d, network, address)
 	}
 	if network, socket := etcd.Network(s.url); network == "unix" {
 		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return d.DialContext(ctx, network, socket) }

@@ -6,11 +6,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestWrongAdvertisedURLShows: every member is configured and healthy, but one
 // advertises a URL that leads to another member.
 func TestWrongAdvertisedURLShows(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints())
@@ -38,6 +40,7 @@ func TestWrongAdvertisedURLShows(t *testing.T) {
 
 // The URL of a member that was down at the check is not called wrong once the member is back.
 func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints())
@@ -58,6 +61,7 @@ func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
 // another cluster, as in a second site with the same private addresses. Whoever answers
 // there does not change the verdict.
 func TestOthersAnswerAtAdvertisedURLs(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e, other := etcdtest.New(t, etcdtest.Options{}), etcdtest.New(t, etcdtest.Options{Members: 2})
 	c := newObserver(t, e.Endpoints())

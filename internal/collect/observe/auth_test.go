@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // password must not appear in any output of an Observer.
@@ -54,6 +55,7 @@ func wantNoSecrets(t *testing.T, v cluster.Verdict) {
 // Without credentials, etcd rejects our calls. This shows that a member is
 // running, but not whether there is a quorum.
 func TestNoCredentials(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	before := newObserver(t, e.Endpoints())
@@ -85,6 +87,7 @@ func TestNoCredentials(t *testing.T) {
 }
 
 func TestPassword(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Auth: users})
 	t.Run("wrong", func(t *testing.T) { wrongPassword(t, e) })
@@ -188,6 +191,7 @@ func keptToken(t *testing.T, e *etcdtest.Cluster) {
 
 // A user who authenticates with a certificate can do so without a quorum.
 func TestCommonName(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	trap, err := net.Listen("tcp", "127.0.0.1:0")
 	etcdtest.OK(t, err)
@@ -241,6 +245,7 @@ func TestCommonName(t *testing.T) {
 // TestLearnerWithPassword: a learner accepts no logins, but the tokens of the others. After a
 // restart, it has forgotten them.
 func TestLearnerWithPassword(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Auth: users})
 	c := newObserver(t, e.Endpoints(), as("root", password))

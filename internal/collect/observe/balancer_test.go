@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // behind returns the index of the member that answers at the first endpoint.
@@ -32,6 +33,7 @@ func labels(v cluster.Verdict) []string {
 // member. The member that answers changes, but the member list and the state of
 // the members do not.
 func TestGateway(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	address, err := e.Gateway(t.Context())
@@ -89,6 +91,7 @@ func TestGateway(t *testing.T) {
 // TestGatewayWithPassword: a load balancer is recognized although only logged-in users may ask who
 // answers, so no member counts as the one behind it.
 func TestGatewayWithPassword(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Auth: users})
 	address, err := e.Gateway(t.Context())
@@ -101,6 +104,7 @@ func TestGatewayWithPassword(t *testing.T) {
 // own member list. Through it, a quorum can be proven, but not which cluster has
 // it, nor that it is lost.
 func TestGRPCProxy(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	address, err := e.GRPCProxy(t.Context())

@@ -8,11 +8,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestCertificatesAreSeen covers certificates that endpoints present, trusted or
 // not, and those in the configured files.
 func TestCertificatesAreSeen(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	end := time.Now().Add(5 * time.Hour).Truncate(time.Second)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true, Peer: true, ServerNotAfter: end}})

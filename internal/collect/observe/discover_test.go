@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // learned returns the endpoints that were not configured, by member.
@@ -27,6 +28,7 @@ func learned(c *Observer) map[cluster.ID]*endpoint {
 // started has no address. When a member is removed, its connection is closed.
 // (Not parallel, because it counts goroutines.)
 func TestDiscovery(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Unstarted: 1})
 	c := newObserver(t, e.Endpoints()[:1])
 	v := judge(t, c)
@@ -62,6 +64,7 @@ func TestDiscovery(t *testing.T) {
 // Then the state of the member is unknown, no other member is mistaken for it,
 // and later rounds do not wait for it.
 func TestAdvertisedAddress(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints()[:1])

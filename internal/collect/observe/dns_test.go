@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // nameServer returns a resolver that finds no name, or whose server does not even
@@ -78,6 +79,7 @@ func deadEndpoint(t *testing.T) string {
 // Endpoints that fail, each in a different way, among three good ones. Each gets
 // its own reason, and the good ones are not affected.
 func TestBadEndpointsAmongGoodOnes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{ClientProxied: true})
 	web := httptest.NewServer(http.NotFoundHandler())

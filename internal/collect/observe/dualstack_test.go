@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDualStack: members have an IPv4 and an IPv6 address and advertise both. A
@@ -18,6 +19,7 @@ import (
 // first. Whichever addresses are configured, there are three healthy members, each of
 // them once.
 func TestDualStack(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	o := etcdtest.DualStack(t, "http://"+silent(t).Addr().String())
 	e := etcdtest.New(t, o)
@@ -60,6 +62,7 @@ func TestDualStack(t *testing.T) {
 // connection leads to one that accepts it. Names as of a headless service of Kubernetes do.
 // The others are not reachable from here, and not down.
 func TestOneNameSeveralAddresses(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ports := []int{etcdtest.DualPort(t), etcdtest.DualPort(t), etcdtest.DualPort(t)}
 	name := ":" + strconv.Itoa(ports[0])

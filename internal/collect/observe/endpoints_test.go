@@ -9,12 +9,14 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Endpoints are added and removed while rounds are running. An endpoint that
 // stays keeps its connection. Removing one does not disturb a round that is using
 // it, and no member is reported as down.
 func TestSetEndpoints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	endpoints := etcdtest.Shared(t)
 	c := newObserver(t, nil, func(o *Options) { o.Cluster.DiscoverMembers = false })
@@ -77,6 +79,7 @@ func TestSetEndpoints(t *testing.T) {
 // A list of endpoints may change to those of another cluster. Then that cluster
 // is monitored, and what was known of the other one is dropped.
 func TestSetEndpointsOfAnotherCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	one, other := etcdtest.Shared(t), etcdtest.New(t, etcdtest.Options{Members: 1})
 	c := newObserver(t, one)

@@ -11,11 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestProcessesKilledAndFrozen stops members and starts them again. The member
 // with the only configured endpoint keeps running.
 func TestProcessesKilledAndFrozen(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints())
@@ -70,6 +72,7 @@ func TestProcessesKilledAndFrozen(t *testing.T) {
 // TestQuorumLostAtOnce: after two of three members are killed, the first round
 // must show it, even while the survivor still claims to be the leader.
 func TestQuorumLostAtOnce(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints()[:1])
@@ -97,6 +100,7 @@ func TestQuorumLostAtOnce(t *testing.T) {
 // TestQuorumLostInShortScrape: the member that would be asked for the
 // list is dead too, and reads without a quorum take longer than the scrape waits.
 func TestQuorumLostInShortScrape(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints()[:1])
@@ -114,6 +118,7 @@ func TestQuorumLostInShortScrape(t *testing.T) {
 // TestMembershipIsCountedFromTheList: learners do not vote, members that never
 // started do, and endpoints are not members.
 func TestMembershipIsCountedFromTheList(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Learners: 1, Unstarted: 1})
 	twice := append(e.Endpoints()[:3], "http://localhost:"+port(e.Endpoints()[0]))
@@ -136,6 +141,7 @@ func TestMembershipIsCountedFromTheList(t *testing.T) {
 }
 
 func TestAlarmsWithoutQuorum(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{QuotaBytes: 2 << 20})
 	c := newObserver(t, e.Endpoints())

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // hashed records which members were asked for a hash, in order, and how many at
@@ -84,6 +85,7 @@ func TestHashesOneByOne(t *testing.T) {
 // Real members return equal hashes, and a recognizable error if the revision was
 // compacted.
 func TestHashesOfEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	etcdtest.OK(t, e.Put(t.Context(), 10, 10))
@@ -105,6 +107,7 @@ func TestHashesOfEtcd(t *testing.T) {
 
 // A member that is ahead may long have compacted the revision of the others. Another try would not help.
 func TestHashesOfDivergedMembers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx, e := t.Context(), etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, e.Put(ctx, 20, 10))

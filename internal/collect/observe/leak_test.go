@@ -81,7 +81,7 @@ var misbehave = []func(*testing.T, *fake.Server){
 // turn, leave nothing behind. (Not parallel, because it measures the whole
 // process.)
 func TestNoLeaks(t *testing.T) {
-	suite.Long(t, "waits for ten thousand rounds")
+	suite.Integration(t)
 	const (
 		clients = 67
 		cycles  = 3  // through all entries of misbehave

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestMain(m *testing.M) {
@@ -31,7 +32,9 @@ func TestMain(m *testing.M) {
 // the test.
 func newObserver(t testing.TB, endpoints []string, alter ...func(*Options)) *Observer {
 	t.Helper()
-	c, err := New(options(endpoints, alter...))
+	o := options(endpoints, alter...)
+	o.Cluster.Network = simulated.Network(t)
+	c, err := New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,18 +175,21 @@ func leaderOf(t *testing.T, e *etcdtest.Cluster) (leader, a, b int) {
 
 // If an election interrupts a read, the whole waiting time counts.
 func TestReadDuringElection(t *testing.T) {
-	const election = 300 * time.Millisecond
-	f := fake.New(t, 1)
-	var reads atomic.Int32
-	f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
-		if method != "KV/Range" || reads.Add(1) > 1 {
-			return nil
+	simulated.Run(t, func(t *testing.T) {
+		const election = 300 * time.Millisecond
+		f := fake.New(t, 1)
+		var reads atomic.Int32
+		f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+			if method != "KV/Range" || reads.Add(1) > 1 {
+				return nil
+			}
+			background.Sleep(ctx, election)
+			return status.Error(codes.Unavailable, "etcdserver: leader changed")
+		}})
+		m := memberOf(wantHealthy(t, newObserver(t, f.Endpoints()), 1), f.Server(0).ID)
+		const pause = 20 * time.Millisecond // before the read is repeated
+		if want := election + pause + 3*simulated.RoundTrip; reads.Load() != 2 || m.Read.Took != want {
+			t.Errorf("%d reads took %v, want 2 that took %v", reads.Load(), m.Read.Took, want)
 		}
-		background.Sleep(ctx, election)
-		return status.Error(codes.Unavailable, "etcdserver: leader changed")
-	}})
-	m := memberOf(wantHealthy(t, newObserver(t, f.Endpoints()), 1), f.Server(0).ID)
-	if reads.Load() != 2 || m.Read.Took < election {
-		t.Errorf("%d reads took %v, want 2 that took %v", reads.Load(), m.Read.Took, election)
-	}
+	})
 }

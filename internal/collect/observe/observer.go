@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
@@ -38,6 +40,7 @@ type Options struct {
 
 	LocalTimeout        time.Duration // of Status and MemberList; default 2 s
 	LinearizableTimeout time.Duration // of the linearizable read; default 5 s
+	Handshakes          *rate.Limiter // see etcd.Options
 
 	resolver    *net.Resolver // nil means the system's; tests set their own
 	control     etcd.Control  // see etcd.Options
@@ -98,7 +101,7 @@ func New(o Options) (*Observer, error) {
 	o.hashTimeout = cmp.Or(o.hashTimeout, maxHashTime)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	dialer, err := etcd.NewDialer(etcd.Options{
-		Cluster: o.Cluster, Logger: o.Logger, Resolver: o.resolver, Control: o.control,
+		Cluster: o.Cluster, Logger: o.Logger, Resolver: o.resolver, Control: o.control, Handshakes: o.Handshakes,
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
 	})
 	if err != nil {

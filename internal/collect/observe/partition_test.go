@@ -8,10 +8,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestPartitions cuts members off from each other, but not from us.
 func TestPartitions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	c := newObserver(t, e.Endpoints())
@@ -62,6 +64,7 @@ func TestPartitions(t *testing.T) {
 // TestAlarmDisarmedDuringAPartition: a member that is cut off still has the alarms as they
 // were. Only what confirmed members report counts.
 func TestAlarmDisarmedDuringAPartition(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, QuotaBytes: 16 << 20})
 	c := newObserver(t, e.Endpoints())
@@ -84,6 +87,7 @@ func TestAlarmDisarmedDuringAPartition(t *testing.T) {
 // have the timeout of a usual scrape, and wait for the isolated member; the
 // others have 1.2 s, so that new rounds start all the time.
 func TestLeaderIsolatedIsNoSplitBrain(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	l, _, _ := leaderOf(t, e)
@@ -150,6 +154,7 @@ func observeEvery(ctx context.Context, c *Observer, interval, limit time.Duratio
 
 // TestSlowPeers: 200 ms between the members is slow, but nothing is wrong.
 func TestSlowPeers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	c := newObserver(t, e.Endpoints())

@@ -7,9 +7,11 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestPeerPortsAreTriedOnlyInTrouble(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 3})
 	c := newObserver(t, e.Endpoints(), func(o *Options) { o.Cluster.DiscoverMembers = true })

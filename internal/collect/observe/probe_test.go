@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // probed identifies a kind of sample from a member.
@@ -96,6 +97,7 @@ var often = ProbeOptions{Interval: 2 * time.Second, Samples: 10, Key: "/etcd-mon
 const slot = 200 * ms
 
 func TestProbes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	t.Run("budget", func(t *testing.T) { probeBudget(t, e) })

@@ -7,11 +7,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestTwoClustersInOneList: endpoints of two clusters are configured as one. The
 // metrics describe the one to which most endpoints belong.
 func TestTwoClustersInOneList(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	big := etcdtest.New(t, etcdtest.Options{})
 	small := etcdtest.New(t, etcdtest.Options{Members: 1, Names: []string{"other"}})
@@ -35,6 +37,7 @@ func TestTwoClustersInOneList(t *testing.T) {
 // The cluster ID and the member names stay the same, and both halves accept
 // writes indefinitely.
 func TestForceNewCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	c := newObserver(t, e.Endpoints())
@@ -52,6 +55,7 @@ func TestForceNewCluster(t *testing.T) {
 // TestClone: one data directory is started on two addresses. Both processes have
 // the same cluster ID and the same member ID.
 func TestClone(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	etcdtest.OK(t, e.Put(t.Context(), 10, 10))
@@ -77,6 +81,7 @@ func TestClone(t *testing.T) {
 // TestCloneInTheSameTerm: both clones agree on leader and term. Only their data
 // differ: writes to one are missing in the other.
 func TestCloneInTheSameTerm(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	etcdtest.OK(t, e.Member(0).Stop(t.Context()))
@@ -93,6 +98,7 @@ func TestCloneInTheSameTerm(t *testing.T) {
 // TestDuplicateEndpoints: several endpoints of the same member count as one
 // member, however busy it is.
 func TestDuplicateEndpoints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	stop := e.Load(t, 4, 100)
@@ -107,6 +113,7 @@ func TestDuplicateEndpoints(t *testing.T) {
 // snapshot. Until the next write, it reports the right leader, but the term and the
 // applied index from before.
 func TestCaughtUpFromSnapshot(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, ExtraFlags: []string{"--snapshot-count=20", "--snapshot-catchup-entries=10"}})
 	c := newObserver(t, e.Endpoints())

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // startsWithin is how long a member may take to start on a busy machine.
@@ -95,6 +96,7 @@ func TestAdvertisesHTTP(t *testing.T) {
 // Others get the reason, the same in every round, and nothing is claimed about
 // members that could not be asked.
 func TestClientCertificates(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{TLS: etcdtest.TLS{Client: true, ClientAuth: true, Peer: true}})
 	other := newCA(t, "other")
@@ -174,6 +176,7 @@ func rotated(t *testing.T, e *etcdtest.Cluster, good, old etcdtest.KeyPair) {
 // How different server certificates are judged. The member is restarted with one
 // after the other, while the same Observer monitors it.
 func TestServerCertificates(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})
 	local := []string{"127.0.0.1"}
@@ -233,6 +236,7 @@ func fails(t *testing.T, c *Observer, want cluster.Reason) {
 
 // The wrong scheme is an error in our configuration, not a failure of etcd.
 func TestWrongScheme(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	secure := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true}})
 	plain := etcdtest.New(t, etcdtest.Options{Members: 1})

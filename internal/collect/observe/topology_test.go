@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // whileObserved monitors the cluster while do runs, and checks every verdict with
@@ -59,6 +60,7 @@ func whileObserved(t *testing.T, c *Observer, when string, want func(*testing.T,
 // addresses of their own private network. That these do not answer must not count
 // against any member.
 func TestBehindALoadBalancer(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	inside := [][]string{}
 	for i := range 5 {
@@ -102,6 +104,7 @@ func TestBehindALoadBalancer(t *testing.T) {
 
 // TestSevenMembers: seven members stand three failures, and not a fourth one.
 func TestSevenMembers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 7})
 	c := newObserver(t, e.Endpoints()[:1])
@@ -215,6 +218,7 @@ func (e *endpoint) isScattered() bool {
 // clusters. When that member is stopped, its silent endpoint must not keep the
 // old cluster alive.
 func TestRestoredWhileWatched(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	etcdtest.OK(t, e.Put(t.Context(), 20, 10))
@@ -246,6 +250,7 @@ func TestRestoredWhileWatched(t *testing.T) {
 // TestReplacedWhileWatched: a member is replaced by another one with the same
 // name and address.
 func TestReplacedWhileWatched(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints())
@@ -268,6 +273,7 @@ func TestReplacedWhileWatched(t *testing.T) {
 // TestMovedWhileWatched: a member gets another address, and nothing answers at the
 // configured one any more.
 func TestMovedWhileWatched(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	c := newObserver(t, e.Endpoints())
@@ -298,6 +304,7 @@ func TestMovedWhileWatched(t *testing.T) {
 // TestRollingRestartUnderLoad: members are restarted one after the other, with an
 // election in between. The quorum is never lost.
 func TestRollingRestartUnderLoad(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	stop := e.Load(t, 4, 256)
@@ -321,6 +328,7 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 // TestDistantMembers: three sites with a latency of 250 ms in each direction, and
 // matching timeouts.
 func TestDistantMembers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second})
 	etcdtest.OK(t, e.Delay(250*time.Millisecond))
@@ -340,6 +348,7 @@ func TestDistantMembers(t *testing.T) {
 // which no member advertises. A monitor that starts while the quorum is lost must
 // notice by itself that the other members should be reachable from here.
 func TestRestartWithoutAQuorumBesideAMember(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	survivor := strings.TrimPrefix(e.Endpoints()[0], "http://")

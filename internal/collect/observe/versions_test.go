@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const smallQuota = 16 << 20 // bytes; quickly full
@@ -40,7 +41,7 @@ func (r release) binaries(t *testing.T) []string {
 	paths := make([]string, len(r.versions))
 	for i, version := range r.versions {
 		if version != "" {
-			paths[i] = etcdtest.OtherRelease(t, version)
+			paths[i] = etcdtest.Binary(t, version)
 		}
 	}
 	return paths
@@ -49,6 +50,7 @@ func (r release) binaries(t *testing.T) []string {
 // The verdict is the same for every supported release, however its responses
 // differ.
 func TestReleases(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, r := range releases {
 		t.Run(r.name, func(t *testing.T) {
@@ -146,6 +148,7 @@ func loseQuorum(t *testing.T, e *etcdtest.Cluster, c *Observer) {
 // Without credentials the quorum is unknown with every release, even if some
 // calls are answered.
 func TestReleasesWithoutCredentials(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, r := range releases {
 		if r.versions[0] != r.versions[1] {
@@ -186,6 +189,7 @@ func TestReleasesWithoutCredentials(t *testing.T) {
 // A 3.4 member answers MemberList without a quorum, whatever the request says, so
 // only the read is decisive. Its failure must be classified as a timeout.
 func TestReadOfOldRelease(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Binary: etcdtest.Binary(t, "3.4"), Auth: users})
 	etcdtest.OK(t, e.Member(0).Kill())

@@ -23,6 +23,7 @@ import (
 
 // TestDisarmedAsPromtool has alerts with each kind of logic: or, and, unless, absent and self-reference.
 func TestDisarmedAsPromtool(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	suite.Starts(t, "promtool")
 	takeAwayEach(t, "QuorumLost|AlarmActive|MonitorDown .critical|MultipleLeaders|WritesFailing")

@@ -79,6 +79,7 @@ func wantCodes(want string) func(Report) string {
 }
 
 func TestRealStack(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	etcd := etcdtest.New(t, etcdtest.Options{Members: 3})
 	members := strings.ReplaceAll(strings.Join(etcd.Endpoints(), ", "), "http://", "")
@@ -179,6 +180,7 @@ func serveTLS(t *testing.T, ca *etcdtest.CA, c etcdtest.Cert, clients tls.Client
 }
 
 func TestScrapeErrors(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	suite.Starts(t, "Prometheus")
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -235,6 +237,7 @@ func TestScrapeErrors(t *testing.T) {
 
 // TestRoutesAsAlertmanager sends alerts through random trees of routes, and asks Alertmanager where they went.
 func TestRoutesAsAlertmanager(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	random := suite.Random(t)
 	conditions := []string{

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -154,6 +155,7 @@ func (s sample) want(t *testing.T, when string, expected map[string]any) {
 // TestScrapeThroughFaults scrapes while a real cluster loses one member, then its quorum,
 // then all members.
 func TestScrapeThroughFaults(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints()[:1])
 	healthy := map[string]any{

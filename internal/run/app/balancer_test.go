@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // members returns the non-empty values of the label member.
@@ -25,6 +26,7 @@ func (s sample) members() map[string]bool {
 // TestLoadBalancerMakesNoSeries tests that a load balancer as endpoint adds no series to
 // those of the members.
 func TestLoadBalancerMakesNoSeries(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	gateway, err := e.Gateway(t.Context())

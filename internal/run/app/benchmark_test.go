@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // pushed records the requests to a Pushgateway.
@@ -34,6 +35,7 @@ func pushTarget(t *testing.T) (string, <-chan pushed) {
 // TestScheduledBenchmarkOfDiscoveredEndpoints tests that benchmarks use endpoints from a
 // targets file.
 func TestScheduledBenchmarkOfDiscoveredEndpoints(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	url, seen := pushTarget(t)
 	c := clusterAt("found", nil)
@@ -51,6 +53,7 @@ func TestScheduledBenchmarkOfDiscoveredEndpoints(t *testing.T) {
 
 // TestBenchmarkOverTheAPI starts, observes and cancels a benchmark, and checks its event.
 func TestBenchmarkOverTheAPI(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	file := filepath.Join(t.TempDir(), "tokens")
 	token, line, err := config.NewToken("ann", nil)

@@ -6,10 +6,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestBlindSpots has the blind spots that are not a failed request; for those, see TestSweep.
 func TestBlindSpots(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	with := func(texts sweepTexts, face, text string) sweepTexts {
 		texts[face] = text

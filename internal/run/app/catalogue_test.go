@@ -20,6 +20,7 @@ var releases = []string{"3.4", "3.5", "3.6", "3.7"}
 
 // TestCatalogue runs each fault of the catalogue that names a release for it.
 func TestCatalogue(t *testing.T) {
+	suite.Alone(t)
 	t.Parallel()
 
 	binary := build(t)
@@ -84,7 +85,7 @@ func etcdBinary(t *testing.T, release string) string {
 	if release == releases[len(releases)-1] {
 		return ""
 	}
-	return etcdtest.OtherRelease(t, release)
+	return etcdtest.Binary(t, release)
 }
 
 func (r *trial) ok(err error) {

@@ -15,7 +15,7 @@ import (
 
 // The API and the page say why a cluster has lost its leader, also when that is over.
 func TestCauseOfAnElection(t *testing.T) {
-	suite.Long(t, "waits for an election to come and pass")
+	suite.Integration(t)
 	t.Parallel()
 	c := incident.NewCluster(t, "")
 	p := run(t, build(t), "--metrics-interval=2s", "--endpoints="+strings.Join(c.Endpoints(), ","))

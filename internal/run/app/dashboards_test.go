@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // quiet has the queries without results on the stage, and the reasons. Their panels show a
@@ -44,6 +45,7 @@ var lacking = map[string]string{
 // TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
 // cluster with problems.
 func TestDashboardsOnRealData(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	began := time.Now()
 	s := newStage(t, 2*time.Second, [3]string{prodName, fullName, goneName})

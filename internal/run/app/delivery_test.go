@@ -17,6 +17,7 @@ import (
 // and no others. It does not run in parallel with other tests, because a slow etcd causes
 // alerts as well.
 func TestDelivery(t *testing.T) {
+	suite.Alone(t)
 	breakAndMend(t, quick)
 }
 

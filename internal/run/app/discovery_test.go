@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // targets writes a targets file atomically.
@@ -24,6 +25,7 @@ func targets(t *testing.T, file, text string) {
 // scrape on, follows changes within seconds without losing its counters, and keeps the last
 // valid list while the file is invalid.
 func TestTargetsFile(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	endpoints := etcdtest.Shared(t)
 	file := filepath.Join(t.TempDir(), "targets.yml")
@@ -80,6 +82,7 @@ func TestTargetsFile(t *testing.T) {
 // TestNothingFound tests that a cluster without known endpoints is reported as unreachable, and
 // does not affect the others.
 func TestNothingFound(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	file := filepath.Join(t.TempDir(), "targets.yml")

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestEventsOfEtcd tests that each change of a real cluster causes one event, in the correct
 // order.
 func TestEventsOfEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	s := start(t, e.Endpoints(), func(o *Options) {

@@ -97,6 +97,7 @@ func fleetFile(t testing.TB, fleet []*fake.Cluster, settings ...string) string {
 // TestFleet tests that the metrics of a hundred members are complete and without duplicates,
 // even if some of them fail. It runs alone: tests in the same process would get no CPU.
 func TestFleet(t *testing.T) {
+	suite.Integration(t)
 	fleet := fakeFleet(t, fleetClusters)
 	s := start(t, nil, func(o *Options) {
 		o.Clusters = nil

@@ -26,6 +26,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // provider is a third-party OpenID Connect provider with a login form. Tests set the group of
@@ -153,6 +154,7 @@ func (b *browser) load(kind string, operations int) {
 // benchmarks, while the provider is down, when the session expires, as viewer, and as a user who
 // has lost the last group.
 func TestLoginInBrowser(t *testing.T) {
+	suite.Integration(t)
 	b := openBrowser(t, "status of 401", "status of 403") // once the session is over, and the last page
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	address := freeport.For(t)

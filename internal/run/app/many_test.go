@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // get requests a path and returns status and body.
@@ -36,6 +37,7 @@ func (s *scraped) get(path string, header ...string) (int, string, http.Header) 
 // TestManyClusters tests metrics of all clusters and of single ones, and that a dead cluster does
 // not affect the others.
 func TestManyClusters(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	endpoints := etcdtest.Shared(t)
 	s := start(t, nil, func(o *Options) {
@@ -94,6 +96,7 @@ func TestManyClusters(t *testing.T) {
 // TestMembersThroughProxy tests that service discovery lists the metrics of every member behind
 // /proxy.
 func TestMembersThroughProxy(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints()[:1])

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const muting = `
@@ -39,6 +40,7 @@ time_intervals:
 // TestMutedEnd ends two alerts while a real Alertmanager mutes them, one by a silence and one by
 // a time interval. It never sends their ends. Nothing may claim afterwards that they fire.
 func TestMutedEnd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	var apps []*App
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -127,6 +129,7 @@ func TestMutedEnd(t *testing.T) {
 
 // EtcdFaultKnown repeats another alert, and outlasts it. Listed, it would double each fault.
 func TestShadowOfAnAlertIsNotListed(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
 	write(t, file, "{route: {receiver: nobody}, receivers: [{name: nobody}]}")

@@ -47,6 +47,7 @@ func (s *siteServer) requests() (pushes, queries []string) {
 
 // TestLabelsOfASite runs the program at a site whose own label is cluster, and reads all that it sends out.
 func TestLabelsOfASite(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	site := &siteServer{}

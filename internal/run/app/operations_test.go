@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const changes = "[aria-labelledby=operations]" // their part of the page
@@ -35,6 +36,7 @@ func (b *browser) plan(operation string) {
 // plan first and then the progress, on a desktop and on a phone. Then the operator approves what a
 // policy proposes. A viewer only sees the results, and an admin sees in the audit log who did it.
 func TestOperationsInBrowser(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	b := openBrowser(t)
 	e := etcdtest.New(t, etcdtest.Options{Names: []string{"etcd-a", "etcd-b", "etcd-c"}, LogLevel: "error"})

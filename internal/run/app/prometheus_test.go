@@ -128,6 +128,7 @@ func (p *prometheus) await(expr string, want map[string]string, labels ...string
 
 // TestBundledScrapeConfigurations runs each example under a real Prometheus.
 func TestBundledScrapeConfigurations(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints()[:1], func(o *Options) { o.Watch.Probe.Enabled, o.Watch.Digest = true, true })

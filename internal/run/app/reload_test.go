@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestReloadUnderScrapes reloads 200 times during scrapes: clusters are added, removed and changed,
@@ -18,6 +19,7 @@ import (
 //
 // It counts the goroutines of the whole process, so no other test may run beside it.
 func TestReloadUnderScrapes(t *testing.T) {
+	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{})
 	kept := clusterAt("kept", e.Endpoints())
 	other := clusterAt("other", e.Endpoints()[1:])

@@ -9,19 +9,21 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestRemedies: on a real cluster of every release, a policy proposes to defragment it, and
 // says so in the API, on the page, in an event and in a metric. Nothing is changed. With
 // remediation off, there is nothing of that.
 func TestRemedies(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, release := range []string{"3.5", "3.6", ""} {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
 			o := etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"}
 			if release != "" {
-				o.Binary = etcdtest.OtherRelease(t, release)
+				o.Binary = etcdtest.Binary(t, release)
 			}
 			e := etcdtest.New(t, o)
 			etcdtest.OK(t, e.Waste(t.Context(), 24))

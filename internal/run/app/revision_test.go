@@ -17,6 +17,7 @@ import (
 // TestRevisionAfterRestart restores a cluster while the exporter is down. The next exporter must
 // notice, and the one after that must still know, although the cluster has passed its old mark.
 func TestRevisionAfterRestart(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	etcdtest.OK(t, e.Put(t.Context(), 20, 1))
@@ -58,6 +59,7 @@ func TestRevisionAfterRestart(t *testing.T) {
 }
 
 func TestRevisionInOneDiagnosis(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	binary := build(t)
 	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})

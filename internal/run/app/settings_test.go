@@ -11,11 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestReloadOfSettings tests that a reload changes other settings than clusters as well, and either
 // all or none.
 func TestReloadOfSettings(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1})
 	var next Settings
@@ -89,6 +91,7 @@ func TestReloadOfSettings(t *testing.T) {
 // TestReloadOfEndpoints tests that a cluster keeps its state if some endpoints change, and starts from
 // scratch if all change.
 func TestReloadOfEndpoints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	endpoints := etcdtest.Shared(t)
 	var next Settings

@@ -10,11 +10,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestScrapersShareRounds tests that twenty concurrent scrapes cause only a few rounds, that two
 // consecutive scrapes get one each, and that a client that does not read does not delay others.
 func TestScrapersShareRounds(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints(), func(o *Options) { // only scrapes cause rounds, however slow they are

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // answerTo returns the response of the API, which must have status 200.
@@ -37,6 +38,7 @@ type (
 // TestHistoryAfterRestart tests that history in a file is available after a restart, in responses and in
 // memory.
 func TestHistoryAfterRestart(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	day := 24 * time.Hour

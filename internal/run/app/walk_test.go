@@ -22,6 +22,7 @@ import (
 // diagnose must agree with what was done, and no scrape on the way may report a split brain.
 // The oracle writes all the while, and must succeed if one of them says healthy.
 func TestWalk(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	walk(t, 3, 8, time.Minute) // others use the machine, too
 }

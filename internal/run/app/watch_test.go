@@ -10,7 +10,7 @@ import (
 
 // TestWatchingCostsNoProposal monitors a healthy, idle cluster for a minute with default settings.
 func TestWatchingCostsNoProposal(t *testing.T) {
-	suite.Long(t, "waits for a minute")
+	suite.Integration(t)
 	t.Parallel()
 	watchHealthy(t, time.Minute)
 }

@@ -85,14 +85,16 @@ func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, e
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}
 	observer, err := observe.New(observe.Options{
-		Cluster: cfg, Logger: o.Logger, OnRound: m.record,
+		Cluster: cfg, Logger: o.Logger, OnRound: m.record, Handshakes: f.handshakes,
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
 	})
 	if err != nil {
 		return nil, err
 	}
 	m.observer, m.discovery = observer, newDiscovery(cfg, observer.SetEndpoints, m.publish)
-	m.metrics = membermetrics.New(membermetrics.Options{Cluster: cfg.Name, Logger: o.Logger, DialTimeout: cfg.DialTimeout})
+	m.metrics = membermetrics.New(membermetrics.Options{
+		Cluster: cfg.Name, Logger: o.Logger, DialTimeout: cfg.DialTimeout, Network: cfg.Network,
+	})
 	return m, nil
 }
 

@@ -14,7 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -95,6 +98,8 @@ type Fleet struct {
 	ready   atomic.Bool
 	work    sync.WaitGroup // monitors that are closing, and first rounds
 
+	handshakes *rate.Limiter // of all clusters together
+
 	applying sync.Mutex // held by Apply, so that only one runs at a time
 
 	mu       sync.RWMutex // guards the fields below
@@ -113,7 +118,7 @@ func New(o Options) *Fleet {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
 		opts: o, slots: make(chan struct{}, maxFetches), refills: make(chan struct{}, maxRefills),
-		base: ctx, cancel: cancel,
+		base: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 )
 
 func TestKeysFallOnEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	keysFallOnEtcd(t, "")
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Backups in an object store are watched like those in a directory. While the store does
 // not answer, their state is unknown.
 func TestLookAtObjects(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	c := config.Backups{Place: "s3://etcd/east", Watched: true}
 	at, err := objectstore.At(c.Place, c.Store)

@@ -85,6 +85,7 @@ func (m marked) found(when string, want ...string) {
 }
 
 func TestRevisionOfEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	t.Run("root", func(t *testing.T) { t.Parallel(); revisionOfEtcd(t, "", false) })
 	t.Run("without a role", func(t *testing.T) { t.Parallel(); revisionOfEtcd(t, "", true) })
@@ -150,6 +151,7 @@ func revisionOfEtcd(t *testing.T, binary string, roleless bool) {
 
 // The member that lacks keys is above the mark in every round, because the test waits for that.
 func TestRevisionOfBusyEtcd(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	etcdtest.OK(t, c.Put(t.Context(), 200, 1))
@@ -254,6 +256,7 @@ func TestRevisionMarkArrivesLate(t *testing.T) {
 }
 
 func TestRevisionWalk(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	revisionWalk(t, 4)
 }

@@ -104,6 +104,7 @@ func (r *stallRig) stall(m *etcdtest.Member, length time.Duration, cause cluster
 }
 
 func TestStalls(t *testing.T) {
+	suite.Integration(t)
 	const six = 6 * time.Second
 	run := func(name string, members int, digest bool, test func(*stallRig)) {
 		t.Run(name, func(t *testing.T) {
@@ -142,6 +143,7 @@ func TestStalls(t *testing.T) {
 
 // A defragmentation that another program requests blocks the member for seconds.
 func TestDefragmentationIsNoStall(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, digest := range []bool{true, false} {
 		t.Run(fmt.Sprint("metrics ", digest), func(t *testing.T) {
@@ -190,6 +192,7 @@ func (r *stallRig) neverDown(member *etcdtest.Member) (late bool) {
 
 // One commit with two syncs of 1.3 s holds Status up for longer than its usual timeout.
 func TestSlowMemberIsNotDown(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	r := newStallRig(t, 1, true)
 	client := r.c.Client(t)

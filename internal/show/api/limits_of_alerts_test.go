@@ -61,6 +61,7 @@ func TestEveryThresholdOfAnAlertIsCompared(t *testing.T) {
 
 // Each cluster goes through our metrics into Prometheus' own engine, with the bundled rules.
 func TestFindingAndAlertChangeAtTheSameLimit(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	var views []View
 	var expectations []map[string]any

@@ -19,7 +19,7 @@ import (
 const Exporter = "github.com/etcd-monitor/etcd-monitor/cmd/etcd-monitor"
 
 // exporterEnv is the environment variable with the path of an exporter that is built already.
-// make test sets it, because linking one for each test takes seconds.
+// make sets it, because linking one for each test takes seconds.
 const exporterEnv = "ETCDTEST_EXPORTER"
 
 // Compile builds a main package into the file. An error has the compiler's output.

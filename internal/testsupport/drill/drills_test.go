@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var all = slices.Concat(memberDrills, quorumDrills, networkDrills, serviceDrills, corruptDrills, spaceDrills, backupDrills, deletionDrills, taskDrills)
@@ -26,6 +27,7 @@ func everything() bool { return os.Getenv("ETCD_MONITOR_DRILLS") == "all" }
 
 // TestDrills runs the quick drills on one release, or all drills on all releases.
 func TestDrills(t *testing.T) {
+	suite.Integration(t)
 	for _, release := range Releases {
 		for _, d := range all {
 			if !everything() && (!d.Quick || release != "3.6") {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // failing is a test that records its first failure instead of reporting it.
@@ -23,6 +25,7 @@ func (f *failing) Fatalf(format string, args ...any) {
 
 // A drill is only worth something if a mistake in its runbook fails it.
 func TestMistakeFailsTheDrill(t *testing.T) {
+	suite.Integration(t)
 	for name, c := range map[string]struct{ drill, right, wrong, failure string }{
 		"a wrong flag in a command that may fail": {
 			"a member has crashed", "member list -w table", "member list --table", "unknown flag: --table",

@@ -19,6 +19,7 @@ import (
 // TestRecoveries gives repair quorum what a random disaster has left, and runs its steps as printed.
 // Every write that a source held must be back, or the plan must have named it.
 func TestRecoveries(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	recoveries(t, 4)
 }
@@ -33,9 +34,6 @@ func recoveries(t *testing.T, cases int) {
 	for n := range cases {
 		release := releases[n%len(releases)]
 		t.Run(fmt.Sprintf("%d on %s", n, release), func(t *testing.T) {
-			if release != "3.6" {
-				suite.Long(t, "repeats a recovery on etcd "+release)
-			}
 			t.Parallel()
 			random := rand.New(rand.NewPCG(suite.Seed(t), uint64(n)))
 

@@ -9,9 +9,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestStart(t *testing.T) {
+	suite.Integration(t)
 	start := time.Now()
 	c := New(t, Options{MetricsListener: true})
 	t.Logf("three members serve after %v", time.Since(start))
@@ -59,6 +62,7 @@ func TestStart(t *testing.T) {
 }
 
 func TestLifeOfAMember(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{})
 	leader, follower := leaderAndFollower(t, c)
@@ -99,6 +103,7 @@ func TestLifeOfAMember(t *testing.T) {
 }
 
 func TestQuorumLost(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{})
 	OK(t, errors.Join(c.Member(0).Kill(), c.Member(1).Kill()))
@@ -149,6 +154,7 @@ func TestStartFails(t *testing.T) {
 }
 
 func TestGatewayAndProxy(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1})
 	gateway, err := c.Gateway(t.Context())

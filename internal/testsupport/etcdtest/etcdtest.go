@@ -28,9 +28,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"runtime"
 	"runtime/debug"
-	"strconv"
 	"testing"
 	"time"
 
@@ -44,7 +42,7 @@ import (
 const argsEnv = "ETCDTEST_ARGS"
 
 // memberEnv is the environment variable with the path of another binary that calls Main, to
-// run the members with. make test sets it: with the race detector, etcd takes several times
+// run the members with. make sets it: with the race detector, etcd takes several times
 // as much CPU.
 const memberEnv = "ETCDTEST_MEMBER"
 
@@ -58,15 +56,15 @@ const raceEnv = "GORACE"
 const startLimit = time.Minute
 
 // Main turns the process into an etcd member if Start or New started it for
-// that purpose, and then never returns. Otherwise it lets twice as many tests run in
-// parallel, because those with members mostly wait, and spends more memory than time on
+// that purpose, and then never returns. Otherwise it lets only two tests run in
+// parallel, because clusters make each other slow, and spends more memory than time on
 // garbage; programs that they start end at once. An explicit -parallel, GOGC or GORACE takes
 // precedence. Tests ask no name server, unless they bring their own.
 func Main() {
 	raw, ok := os.LookupEnv(argsEnv)
 	if !ok {
 		if f := flag.Lookup("test.parallel"); f != nil {
-			_ = f.Value.Set(strconv.Itoa(2 * runtime.GOMAXPROCS(0)))
+			_ = f.Value.Set("2")
 			net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 				return nil, errors.New("tests have no name server")
 			}}

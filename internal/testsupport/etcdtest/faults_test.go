@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // limit is far longer than etcd needs for anything that the tests wait for: an
@@ -12,6 +14,7 @@ import (
 const limit = time.Minute
 
 func TestIsolatedFollowerLosesItsLeader(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true})
 	for _, f := range []Fault{Cut, Blackhole} {
@@ -37,6 +40,7 @@ func TestIsolatedFollowerLosesItsLeader(t *testing.T) {
 }
 
 func TestIsolatedLeaderIsReplaced(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true})
 	for _, f := range []Fault{Cut, Blackhole} {
@@ -56,6 +60,7 @@ func TestIsolatedLeaderIsReplaced(t *testing.T) {
 }
 
 func TestPartitionIntoThree(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true, TLS: TLS{Peer: true}})
 	OK(t, c.Partition([][]int{{0}, {1}, {2}}, Cut))
@@ -72,6 +77,7 @@ func TestPartitionIntoThree(t *testing.T) {
 }
 
 func TestOneWayCut(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for name, secure := range map[string]bool{"plain": false, "tls": true} {
 		t.Run(name, func(t *testing.T) {
@@ -99,6 +105,7 @@ func TestOneWayCut(t *testing.T) {
 }
 
 func TestDelay(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true})
 	leader, follower := leaderAndFollower(t, c)
@@ -122,6 +129,7 @@ func TestDelay(t *testing.T) {
 }
 
 func TestClientFaults(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, ClientProxied: true})
 	cl := c.Client(t)

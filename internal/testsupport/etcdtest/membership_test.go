@@ -2,9 +2,12 @@ package etcdtest
 
 import (
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMembership(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Learners: 1, Unstarted: 1})
 	list, err := c.Client(t).MemberList(t.Context())
@@ -41,6 +44,7 @@ func TestMembership(t *testing.T) {
 }
 
 func TestTwoLearners(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, Learners: 2})
 	for _, m := range c.Members()[1:] {
@@ -51,6 +55,7 @@ func TestTwoLearners(t *testing.T) {
 }
 
 func TestForceNewClusterMakesTwoLeaders(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Proxied: true})
 	leader, follower := leaderAndFollower(t, c)
@@ -70,6 +75,7 @@ func TestForceNewClusterMakesTwoLeaders(t *testing.T) {
 }
 
 func TestClone(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1})
 	OK(t, c.Put(t.Context(), 3, 10))
@@ -94,6 +100,7 @@ func TestClone(t *testing.T) {
 }
 
 func TestNoSpace(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{QuotaBytes: 16 << 20})
 	took(t, "NOSPACE on all", func() { OK(t, c.RaiseNoSpace(t.Context())) })

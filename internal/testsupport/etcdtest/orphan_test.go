@@ -16,6 +16,7 @@ import (
 )
 
 func TestMembersDieWithTheirParent(t *testing.T) {
+	suite.Integration(t)
 	suite.Starts(t, "etcd")
 
 	t.Parallel()

@@ -10,6 +10,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // handshake connects to the member, with the certificate if there is one, and
@@ -39,6 +41,7 @@ func handshake(t *testing.T, c *Cluster, own KeyPair, trust *CA) error {
 }
 
 func TestTLS(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, TLS: TLS{Client: true, ClientAuth: true, Peer: true}})
 	if !strings.HasPrefix(c.Endpoints()[0], "https://") || c.Committed(t) == 0 {
@@ -71,6 +74,7 @@ func TestTLS(t *testing.T) {
 }
 
 func TestServerCertificateOfAnotherName(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	end := time.Now().Add(-time.Hour)
 	c := New(t, Options{Members: 1, TLS: TLS{Client: true, ServerHosts: []string{"etcd.example"}, ServerNotAfter: end}})
@@ -88,6 +92,7 @@ func TestServerCertificateOfAnotherName(t *testing.T) {
 }
 
 func TestAuth(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 3, Learners: 1, Auth: Auth{
 		RootPassword: "secret",

@@ -18,6 +18,7 @@ type complaints struct {
 func (c *complaints) Error(args ...any) { c.all = append(c.all, fmt.Sprint(args...)) }
 
 func TestSharedIsOneClusterThatNobodyMayWrite(t *testing.T) {
+	suite.Integration(t)
 	suite.Starts(t, "etcd")
 	t.Parallel()
 

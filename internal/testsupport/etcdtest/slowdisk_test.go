@@ -5,10 +5,13 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestSlowDisk: writes wait for the disk, but only while the disk is slow.
 func TestSlowDisk(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Members: 1, Fsync: true})
 	m := c.Member(0)

@@ -27,11 +27,3 @@ func Binary(t testing.TB, release string) string {
 	}
 	return path
 }
-
-// OtherRelease is [Binary] for a subtest that repeats on an older release what another one tests on
-// the newest. It leaves that subtest to make test-all.
-func OtherRelease(t testing.TB, release string) string {
-	t.Helper()
-	suite.Long(t, "repeats a test on etcd "+release)
-	return Binary(t, release)
-}

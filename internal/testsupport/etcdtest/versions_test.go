@@ -3,9 +3,12 @@ package etcdtest
 import (
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMixedVersions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := New(t, Options{Binaries: []string{"", Binary(t, "3.6")}, Proxied: true})
 	for i, want := range []string{"3.7.", "3.6.", "3.7."} {
@@ -16,10 +19,11 @@ func TestMixedVersions(t *testing.T) {
 }
 
 func TestOldVersions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, release := range []string{"3.4", "3.5"} {
 		t.Run(release, func(t *testing.T) {
-			c := New(t, Options{Binary: OtherRelease(t, release), Learners: 1, Proxied: true})
+			c := New(t, Options{Binary: Binary(t, release), Learners: 1, Proxied: true})
 			s, err := c.Member(0).Status(t.Context())
 			if err != nil || !strings.HasPrefix(s.Version, release+".") {
 				t.Errorf("status is %v, %v", s, err)

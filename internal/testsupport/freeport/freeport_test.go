@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 // Processes that look for ports at the same time find different ones, even
 // before they listen on them, and even if they need more than one block.
 func TestProcesses(t *testing.T) {
+	suite.Integration(t)
 	var (
 		mu    sync.Mutex
 		found = map[string]int{}

@@ -9,9 +9,11 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestOnlyLocalLetsACommandWrite(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
 	m.comesUp()
@@ -47,6 +49,7 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 }
 
 func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
 	m.launch("etcd --name=plain --data-dir=/run/plain", "2379")
@@ -58,6 +61,7 @@ func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 }
 
 func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, l := range []layout{staticPod, variables, configFile} {
 		t.Run(string(l), func(t *testing.T) {
@@ -76,6 +80,7 @@ func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
 }
 
 func TestASecondClusterIsJudgedToo(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	m.comesUp()
@@ -90,6 +95,7 @@ func TestASecondClusterIsJudgedToo(t *testing.T) {
 }
 
 func TestAMemberThatDoesNotJoin(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	m.comesUp()

@@ -17,7 +17,7 @@ import (
 
 // TestSpoilOneThing tries each spoil on one of the layouts and versions, in turn.
 func TestSpoilOneThing(t *testing.T) {
-	suite.Long(t, "starts etcd some hundred times")
+	suite.Integration(t)
 	spoilOneThing(t, func(spoil, combination int) bool { return spoil%9 == combination })
 }
 

@@ -40,7 +40,7 @@ func oneOfThree(t *testing.T, l layout) *member {
 
 // TestAMemberOfThreeComesBack damages the data of a member whose peers have a quorum, and takes the printed steps.
 func TestAMemberOfThreeComesBack(t *testing.T) {
-	suite.Long(t, "replaces a member twice")
+	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, variables)
 	m.stop()
@@ -83,6 +83,7 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 
 // TestANamedLogDoesNotEndTheSearch damages a value, which only a search of all the data finds.
 func TestANamedLogDoesNotEndTheSearch(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	m.comesUp()
@@ -115,6 +116,7 @@ func (m *member) joins() {
 
 // TestTheLastMemberRecovers loses two members of three, and takes the printed steps on the host of the third.
 func TestTheLastMemberRecovers(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := oneOfThree(t, configFile)
 	m.Run("etcd-monitor ctl --local put kept yes; pkill -KILL -x elsewhere")
@@ -160,6 +162,7 @@ func jsonOf(t *testing.T, text string) string {
 
 // TestStoppedMembersOfTheDefaultCluster has all members on one host, as a first trial does.
 func TestStoppedMembersOfTheDefaultCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
 	flags := func(name, port string) string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // The platforms below are not run. Their files have the form that their source gives them, and a real etcd is started as they would.
@@ -54,6 +55,7 @@ func (m *member) kill(name string) {
 }
 
 func TestK3s(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
 	m.Write("/etc/systemd/system/k3s.service", "[Service]\nEnvironmentFile=-/etc/default/%N\nExecStart=/usr/local/bin/k3s \\\n    server \\\n\t'--data-dir' \\\n\t'/var/lib/k3s' \\\n\n")
@@ -82,6 +84,7 @@ func TestK3s(t *testing.T) {
 }
 
 func TestRKE2(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
 	const dir = "/var/lib/rancher/rke2"
@@ -107,6 +110,7 @@ func TestRKE2(t *testing.T) {
 }
 
 func TestK0s(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
 	const pki = "/var/lib/k0s/pki/"
@@ -125,6 +129,7 @@ func TestK0s(t *testing.T) {
 }
 
 func TestMicroK8s(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
 	const snap = "/var/snap/microk8s"
@@ -144,6 +149,7 @@ func TestMicroK8s(t *testing.T) {
 }
 
 func TestOpenShift(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
 	const inside, onHost = "/etc/kubernetes/static-pod-certs", "/etc/kubernetes/static-pod-resources/etcd-certs"
@@ -168,6 +174,7 @@ func TestOpenShift(t *testing.T) {
 }
 
 func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for user, as := range map[string]string{"root": "", "bob": asBob} {
 		t.Run(user, func(t *testing.T) {
@@ -192,6 +199,7 @@ func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
 }
 
 func TestFlawsOfDefinitions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const dropIn = "/etc/systemd/system/etcd.service.d/override.conf"
 	drop := func(lines string) string {
@@ -236,6 +244,7 @@ func TestFlawsOfDefinitions(t *testing.T) {
 }
 
 func TestAUnitThatRunsAScript(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	m.set("max-wals", "all")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 const asBob = "setpriv --reuid=bob --regid=bob --clear-groups "
@@ -53,6 +54,7 @@ func withBob(t *testing.T) *member {
 }
 
 func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
 	m.Write("/run/private/secret.yml", "name: the-secret\nlisten-client-urls: http://127.0.0.1:3379\n")
@@ -73,6 +75,7 @@ func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
 }
 
 func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
 
@@ -90,6 +93,7 @@ func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
 }
 
 func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := withBob(t)
 
@@ -109,6 +113,7 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 }
 
 func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	m.set("data-dir", "/run/private")
@@ -126,6 +131,7 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 }
 
 func TestItOnlyReads(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
 	if _, code := m.Try("strace -o /dev/null true"); code != 0 {
@@ -163,6 +169,7 @@ func TestItOnlyReads(t *testing.T) {
 }
 
 func TestWithoutRoot(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, staticPod)
 	m.comesUp()

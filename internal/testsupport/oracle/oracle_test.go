@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func TestMain(m *testing.M) {
@@ -28,6 +29,7 @@ func TestSharesNoCodeWithTheProduct(t *testing.T) {
 }
 
 func TestRemembersWhatWasAcknowledged(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	started, o := time.Now(), oracle.Start(t, c.Endpoints())
 	etcdtest.Eventually(t, time.Minute, "a check succeeds", func() bool { return o.Check() == nil })

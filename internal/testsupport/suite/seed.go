@@ -15,7 +15,7 @@ const (
 	// SeedVariable is the environment variable with the seed. make soak puts a new one there.
 	SeedVariable = "ETCD_MONITOR_SEED"
 
-	// Seeded is in the output of every random test. tools/testrun never repeats one that failed.
+	// Seeded is in the output of every random test, before the command that repeats it.
 	Seeded = "to repeat this random test: "
 
 	// usualSeed makes every run of CI try the same, so that none fails or passes by chance.
@@ -47,8 +47,10 @@ func Random(t testing.TB) *rand.Rand {
 // repetition returns the command that runs one test with that seed, in the root of the repository.
 func repetition(test string, seed uint64) string {
 	variables := fmt.Sprintf("%s=%d", SeedVariable, seed)
-	if soak := os.Getenv(Soaking); soak != "" {
-		variables += " " + Soaking + "=" + soak
+	for _, name := range []string{TierVariable, Soaking} {
+		if value := os.Getenv(name); value != "" {
+			variables += " " + name + "=" + value
+		}
 	}
 
 	pattern := strings.ReplaceAll(Pattern(test), "'", `'\''`)

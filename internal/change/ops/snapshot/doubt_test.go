@@ -11,11 +11,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDataInDoubt damages a member of a real cluster. A backup avoids it if it can, and says
 // what is known against the member that it comes from.
 func TestDataInDoubt(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx, c, dir := t.Context(), etcdtest.New(t, etcdtest.Options{}), t.TempDir()
 	all := c.Endpoints()

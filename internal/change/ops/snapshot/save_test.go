@@ -53,6 +53,7 @@ func value(i int) string { return fmt.Sprint(i, strings.Repeat("x", valueSize)) 
 // TestBackups takes, damages and checks backups of one real cluster, and finally
 // restores it.
 func TestBackups(t *testing.T) {
+	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{})
 	client := c.Client(t)
 	cluster := config.Cluster{Name: "east", DialTimeout: time.Second}

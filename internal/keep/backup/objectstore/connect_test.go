@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // proxy forwards requests to the server after it has changed them.
@@ -32,6 +33,7 @@ func proxy(t *testing.T, to string, change func(http.Header)) http.Handler {
 
 // The answers of a real server name the cause.
 func TestReasons(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	anHourAgo := httptest.NewServer(proxy(t, server.URL, func(h http.Header) {
 		h.Set("X-Amz-Date", time.Now().Add(-time.Hour).UTC().Format("20060102T150405Z"))
@@ -93,6 +95,7 @@ func TestRedirect(t *testing.T) {
 
 // The store's certificate may come from an own CA.
 func TestCertificate(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	secure := httptest.NewTLSServer(proxy(t, server.URL, func(http.Header) {}))
 	defer secure.Close()
@@ -113,6 +116,7 @@ func TestCertificate(t *testing.T) {
 
 // Keys that are renewed in the file are used by the next request.
 func TestCredentialsFile(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	s3test.Environment(t, "")
 	file := filepath.Join(t.TempDir(), "credentials")
@@ -128,6 +132,7 @@ func TestCredentialsFile(t *testing.T) {
 
 // A profile alone leads to the store, with its CA and the keys of its role.
 func TestProfile(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	store := proxy(t, server.URL, func(http.Header) {})
 	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

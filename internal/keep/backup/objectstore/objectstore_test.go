@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func at(t *testing.T, address string, c config.ObjectStore) *Backend {
@@ -53,6 +54,7 @@ func names(t *testing.T, p *Backend) []string {
 }
 
 func TestPlace(t *testing.T) {
+	suite.Integration(t)
 	s3test.Start(t, "etcd")
 	all := at(t, "s3://etcd", config.ObjectStore{})
 	put(t, all, "east/a-1.db", "east/a-1.db.json", "east/2026/b.db", "east/.metadata/a", "eastern.db", "west/a-1.db")
@@ -111,6 +113,7 @@ func (k *killer) Read(p []byte) (int, error) {
 // A server that dies in the middle of an upload has no half backup afterwards, and the
 // backup from before is still the newest.
 func TestServerStopsDuringUpload(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	p := at(t, "s3://etcd/east", config.ObjectStore{})
 	put(t, p, "old.db")
@@ -138,6 +141,7 @@ func TestServerStopsDuringUpload(t *testing.T) {
 
 // A list of many objects comes in many responses.
 func TestManyObjects(t *testing.T) {
+	suite.Integration(t)
 	server := s3test.Start(t, "etcd")
 	const count = 10_000
 	for i := range count {

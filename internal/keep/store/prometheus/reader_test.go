@@ -67,6 +67,7 @@ func past(from time.Time) string {
 
 // TestPast queries a real Prometheus.
 func TestPast(t *testing.T) {
+	suite.Rules(t)
 	t.Parallel()
 	dir := t.TempDir()
 	from := time.Now().Add(-4 * time.Hour).Truncate(time.Hour)

@@ -57,7 +57,7 @@ func keepUntilKilled(where, first string) {
 // TestKilled kills a process that is writing to a file, twenty times. Everything that was
 // confirmed as written must be there.
 func TestKilled(t *testing.T) {
-	suite.Long(t, "waits for twenty crashes")
+	suite.Integration(t)
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "history.db")
 	h := killed(t, path, settings(path, nil), 20)
@@ -69,6 +69,7 @@ func TestKilled(t *testing.T) {
 // TestKilledThroughPgBouncer is TestKilled with PostgreSQL. Each process finds the sessions of
 // those that were killed.
 func TestKilledThroughPgBouncer(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	pg := pooled(t)
 	killed(t, fmt.Sprintf("%d/%s", pg.Port, pg.Database), settings("", pg), 4)
@@ -142,9 +143,9 @@ func await(t *testing.T, what string, holds func() bool) {
 // TestDatabaseFails: while PostgreSQL is down or read-only, callers do not have
 // to wait, and afterwards everything is stored exactly once.
 func TestDatabaseFails(t *testing.T) {
+	suite.Integration(t)
 	t.Run("direct", func(t *testing.T) { databaseFails(t, server.database(t)) })
 	t.Run("pgbouncer", func(t *testing.T) {
-		suite.Long(t, "repeats the failures behind a pool")
 		databaseFails(t, pooled(t))
 	})
 }
@@ -218,6 +219,7 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 // TestDatabaseIsReplaced: a database that was restored from an old backup, or is
 // empty, gets new history under the right names.
 func TestDatabaseIsReplaced(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
 	c := settings("", pg)
@@ -252,6 +254,7 @@ func TestDatabaseIsReplaced(t *testing.T) {
 // TestWritesDuringDump: while a backup of the database holds its tables, points of a new day
 // are written. What has expired stays until later.
 func TestWritesDuringDump(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
 	h := open(t, settings("", pg))
@@ -408,6 +411,7 @@ func burst(t testing.TB, h *History, events int) {
 
 // TestRefusedRow: a row that the database always rejects does not delay the others.
 func TestRefusedRow(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	h := open(t, settings("", server.database(t)))
 	_, err := h.db.ExecContext(t.Context(), `ALTER TABLE etcd_records ADD CHECK (id <> 'bad')`)

@@ -165,7 +165,10 @@ func settings(path string, pg *config.PostgreSQL) config.Storage {
 // time in a new one.
 func onEachDatabase(t *testing.T, test func(t *testing.T, c config.Storage)) {
 	t.Run("sqlite", func(t *testing.T) { test(t, settings(filepath.Join(t.TempDir(), "a b%?#", "history.db"), nil)) })
-	t.Run("postgresql", func(t *testing.T) { test(t, settings("", server.database(t))) })
+	t.Run("postgresql", func(t *testing.T) {
+		suite.Integration(t)
+		test(t, settings("", server.database(t)))
+	})
 }
 
 // open opens a History without starting Run, so that the test controls it.

@@ -21,7 +21,7 @@ const noPgBouncer = "*** NO PGBOUNCER (apt-get install pgbouncer): history throu
 // transaction runs in any of two sessions, so nothing may rely on the previous one.
 func pooled(t *testing.T) *config.PostgreSQL {
 	t.Helper()
-	suite.Starts(t, "PgBouncer")
+	suite.Integration(t)
 
 	program, err := exec.LookPath("pgbouncer")
 	if err != nil {

@@ -23,7 +23,6 @@ const noTimescale = "*** NO TIMESCALEDB to be had by npm: history in TimescaleDB
 func timescale(t *testing.T) config.Storage {
 	t.Helper()
 	suite.Starts(t, "TimescaleDB")
-	suite.Long(t, "repeats on TimescaleDB what is tested on PostgreSQL")
 
 	install := suite.Command(t, "../../../../tools/timescale.sh")
 	install.Stderr = logged{t}
@@ -55,6 +54,7 @@ func timescale(t *testing.T) config.Storage {
 // same results. Data are compressed after a day, and dropped when they are too old.
 // SQL can read the hours of each member, also those whose points were dropped.
 func TestTimescale(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	h := open(t, timescale(t))
 	if h.engine.name() != "timescaledb" {
@@ -129,6 +129,7 @@ func TestTimescale(t *testing.T) {
 // TestLatePoints: what arrives late changes compressed data of all series, which is more
 // than TimescaleDB allows in a transaction. It is stored and summed up all the same.
 func TestLatePoints(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	h := open(t, timescale(t))
 	const series, each = 200, 100
@@ -181,6 +182,7 @@ func rowsAt(t *testing.T, h *History, l *rollupLevel, at time.Time) []store.Row 
 // TestApacheEdition: the edition of TimescaleDB that some providers have cannot
 // compress, and is used as PostgreSQL.
 func TestApacheEdition(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	pg := server.database(t)
 	admin, err := openPostgres(pg)

@@ -7,13 +7,15 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // Handler serves HTTP/2 without TLS, for responses that gRPC's own server would
 // never send. It returns the URL.
 func Handler(t testing.TB, h http.HandlerFunc) string {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := simulated.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +37,7 @@ func webServer(h http.HandlerFunc) *http.Server {
 // closes the connection when f returns. It returns the URL.
 func TCP(t testing.TB, f func(net.Conn)) string {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := simulated.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

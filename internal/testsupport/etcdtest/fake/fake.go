@@ -8,7 +8,8 @@
 //
 // They store no keys and have no consensus; for real etcd, use package
 // etcdtest. Fakes are for responses that etcd never sends, and for more members
-// and rounds than real processes could handle.
+// and rounds than real processes could handle. Inside simulated.Run, they listen
+// in memory.
 package fake
 
 import (
@@ -58,7 +59,7 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 	t.Helper()
 	c := &Cluster{id: id, leader: memberID(0), term: 2, revision: 1}
 	for i := range n {
-		s, err := newServer(c, memberID(i), fmt.Sprintf("fake-%d", i))
+		s, err := newServer(t, c, memberID(i), fmt.Sprintf("fake-%d", i))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"google.golang.org/grpc"
@@ -63,8 +64,8 @@ type Server struct {
 	calls map[string]int
 }
 
-func newServer(c *Cluster, id uint64, name string) (*Server, error) {
-	port, err := openPort()
+func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error) {
+	port, err := openPort(t)
 	if err != nil {
 		return nil, err
 	}

@@ -9,9 +9,11 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // Wire is how a member handles connections.
@@ -30,6 +32,7 @@ const (
 // otherwise. Like etcd, it serves both on one address. The real listener may be
 // closed and reopened; the listeners of the two protocols stay.
 type port struct {
+	t       testing.TB
 	addr    string
 	rpc     door
 	web     door // also for all of TLS, over which etcd serves HTTP/2 with a handler for both
@@ -46,13 +49,21 @@ type port struct {
 	closed bool
 }
 
-func openPort() (*port, error) {
-	ln, err := freeport.Listen() // not just any port: it must still be free when it listens again
+// listen takes a port that is still free when the member listens again.
+func listen(t testing.TB) (net.Listener, error) {
+	if simulated.Network(t) == nil {
+		return freeport.Listen()
+	}
+	return simulated.Listen(t, "127.0.0.1:0")
+}
+
+func openPort(t testing.TB) (*port, error) {
+	ln, err := listen(t)
 	if err != nil {
 		return nil, err
 	}
 	p := &port{
-		addr: ln.Addr().String(), closing: make(chan struct{}), ln: ln, conns: map[*conn]bool{},
+		t: t, addr: ln.Addr().String(), closing: make(chan struct{}), ln: ln, conns: map[*conn]bool{},
 	}
 	p.rpc, p.web = door{p, make(chan net.Conn)}, door{p, make(chan net.Conn)}
 	go p.accept(ln)
@@ -120,7 +131,7 @@ func (p *port) set(w Wire) error {
 		_ = p.ln.Close()
 	}
 	if w != Refuse && p.wire == Refuse {
-		ln, err := net.Listen("tcp", p.addr)
+		ln, err := simulated.Listen(p.t, p.addr)
 		if err != nil {
 			return fmt.Errorf("listen again: %w", err)
 		}
@@ -184,7 +195,7 @@ func (d door) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} 
 
 // reset closes a connection with a TCP reset.
 func reset(c net.Conn) {
-	if t, ok := c.(*net.TCPConn); ok {
+	if t, ok := c.(interface{ SetLinger(int) error }); ok {
 		_ = t.SetLinger(0)
 	}
 	_ = c.Close()

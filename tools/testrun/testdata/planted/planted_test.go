@@ -1,4 +1,4 @@
-// Package planted has tests with faults, for the tests of testrun. Most faults occur only the
+// Package planted has tests with faults, for the tests of testrun. Faults occur only the
 // first time, so a repetition would hide them.
 package planted
 
@@ -34,10 +34,12 @@ func race() {
 	<-done
 }
 
-func TestListed(t *testing.T) {
+func TestReal(t *testing.T) {
+	suite.Integration(t)
+
 	t.Run("part", func(t *testing.T) {
 		switch {
-		case planted("election"), planted("second election"):
+		case planted("election"):
 			t.Error("no leader")
 		case planted("race"):
 			race()
@@ -47,19 +49,18 @@ func TestListed(t *testing.T) {
 			_ = child.Run()
 		case planted("panic"):
 			panic("planted")
-		case planted("panic of a child"):
-			t.Error("its log ends with:\npanic: planted")
 		case planted("exit"):
 			os.Exit(3)
-		case planted("random"):
-			suite.Seed(t)
-			t.Error("wrong")
+		case planted("listed skip"):
+			t.Skip("it takes a day")
+		case planted("other skip"):
+			t.Skip("it needs root")
 		}
 	})
 }
 
-func TestUnlisted(t *testing.T) {
-	if planted("unlisted") {
+func TestPlain(t *testing.T) {
+	if planted("plain") {
 		t.Error("wrong")
 	}
 }
@@ -72,21 +73,22 @@ func TestWalk(t *testing.T) {
 	})
 }
 
-func TestReleases(t *testing.T) {
-	t.Run("3.7", func(t *testing.T) {
-		if planted("3.7") {
-			t.Error("wrong")
-		}
-	})
+func needsRules(t *testing.T) { suite.Rules(t) }
 
-	name := "3.5 (a+b)/x|y"
-	if planted("another name") {
-		name = "3.4"
+func TestThroughFunction(t *testing.T) {
+	needsRules(t)
+	if planted("rules") {
+		t.Error("wrong")
 	}
-	t.Run(name, func(t *testing.T) {
-		suite.Long(t, "another release")
-		if planted("3.5") {
-			t.Error("wrong")
-		}
-	})
+	if planted("two tiers") {
+		t.Run("part", func(t *testing.T) { suite.Alone(t) })
+	}
+}
+
+var hidden = suite.Rules
+
+func TestThroughVariable(t *testing.T) {
+	if planted("hidden tier") {
+		hidden(t)
+	}
 }

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// testPackage is a package as go list prints it.
+type testPackage struct {
+	ImportPath, Dir           string
+	TestGoFiles, XTestGoFiles []string
+
+	tiers map[string][]string // the names of the tests in each tier
+}
+
+// findTiers reads from the source which tests name a tier, because go test can select only by
+// name. A test that this misses is found by [wrongSkips].
+func (p *testPackage) findTiers() error {
+	var tests []string
+	calls := map[string][]string{}
+	for _, name := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+
+		for _, declaration := range file.Decls {
+			f, ok := declaration.(*ast.FuncDecl)
+			if !ok || f.Recv != nil {
+				continue
+			}
+			calls[f.Name.Name] = append(calls[f.Name.Name], callsOf(f)...)
+			if isTest(f.Name.Name) {
+				tests = append(tests, f.Name.Name)
+			}
+		}
+	}
+
+	p.tiers = map[string][]string{}
+	for _, name := range tests {
+		reached := reachable(name, calls)
+		for _, tier := range suite.Tiers {
+			if reached["suite."+tier] {
+				p.tiers[tier] = append(p.tiers[tier], name)
+			}
+		}
+	}
+	return nil
+}
+
+func isTest(name string) bool {
+	return (strings.HasPrefix(name, "Test") && name != "TestMain") || strings.HasPrefix(name, "Fuzz")
+}
+
+// callsOf returns the functions that f calls in its own package, and those in package suite in the
+// form "suite.rules".
+func callsOf(f *ast.FuncDecl) (names []string) {
+	for node := range ast.Preorder(f) {
+		call, ok := node.(*ast.CallExpr)
+		if !ok {
+			continue
+		}
+
+		switch called := call.Fun.(type) {
+		case *ast.Ident:
+			names = append(names, called.Name)
+		case *ast.SelectorExpr:
+			if pkg, ok := called.X.(*ast.Ident); ok && pkg.Name == "suite" {
+				names = append(names, "suite."+strings.ToLower(called.Sel.Name))
+			}
+		}
+	}
+	return names
+}
+
+func reachable(from string, calls map[string][]string) map[string]bool {
+	reached := map[string]bool{}
+	for next := []string{from}; len(next) > 0; next = next[1:] {
+		if name := next[0]; !reached[name] {
+			reached[name] = true
+			next = append(next, calls[name]...)
+		}
+	}
+	return reached
+}
