@@ -59,6 +59,14 @@ func Listen(t testing.TB, address string) (net.Listener, error) {
 	return net.Listen("tcp", address)
 }
 
+// Dial connects to a host and port on the network of the test.
+func Dial(t testing.TB, address string) (net.Conn, error) {
+	if n := Network(t); n != nil {
+		return n.Dial(t.Context(), &net.Dialer{}, "tcp", address)
+	}
+	return (&net.Dialer{}).DialContext(t.Context(), "tcp", address)
+}
+
 // Client returns an HTTP client for the network of the test.
 func Client(t testing.TB) *http.Client {
 	transport := &http.Transport{}

@@ -5,8 +5,13 @@
 //	c := fake.New(t, 3)
 //	c.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header = nil }})
 //	c.Server(1).Wire(fake.Hang)
+//	c.Server(2).Kill()
 //
-// They store no keys and have no consensus; for real etcd, use package
+// Tell and Wire change only what the clients of one member see. Kill, Freeze and
+// Isolate also cause elections and cost the quorum. TestScenarios in package
+// observe compares that with etcd.
+//
+// The members store no keys; for real etcd, use package
 // etcdtest. Fakes are for responses that etcd never sends, and for more members
 // and rounds than real processes could handle. Inside simulated.Run, they listen
 // in memory.
@@ -27,13 +32,12 @@ const ClusterID = 0xfa4e
 
 // Cluster is a set of fake members that know each other.
 type Cluster struct {
+	id      uint64
 	servers []*Server
 
-	mu        sync.Mutex // guards the fields below
-	id        uint64
-	leader    uint64
-	term      uint64
-	revision  int64
+	mu        sync.Mutex    // guards the fields below
+	view                    // of the members that have a leader
+	changed   chan struct{} // closed and replaced by change
 	strangers []*pb.Member
 	exposed   [2]string // an exposition, split where the member's ID belongs
 }
@@ -57,7 +61,7 @@ func Fleet(t testing.TB, clusters, n int) []*Cluster {
 
 func newCluster(t testing.TB, id uint64, n int) *Cluster {
 	t.Helper()
-	c := &Cluster{id: id, leader: memberID(0), term: 2, revision: 1}
+	c := &Cluster{id: id, view: view{leader: memberID(0), term: 2, revision: 1}, changed: make(chan struct{})}
 	for i := range n {
 		s, err := newServer(t, c, memberID(i), fmt.Sprintf("fake-%d", i))
 		if err != nil {
@@ -65,6 +69,10 @@ func newCluster(t testing.TB, id uint64, n int) *Cluster {
 		}
 		t.Cleanup(s.close)
 		c.servers = append(c.servers, s)
+	}
+
+	for _, s := range c.servers {
+		s.serve()
 	}
 	return c
 }
@@ -92,14 +100,6 @@ func (c *Cluster) Endpoints() []string {
 		urls = append(urls, s.URL)
 	}
 	return urls
-}
-
-// Elect makes member i the leader of the next term.
-func (c *Cluster) Elect(i int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.leader = memberID(i)
-	c.term++
 }
 
 // List adds entries without a server to the member list.
@@ -139,19 +139,16 @@ func (c *Cluster) Calls() map[string]int {
 }
 
 func (c *Cluster) header(member uint64) *pb.ResponseHeader {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return &pb.ResponseHeader{ClusterId: c.id, MemberId: member, Revision: c.revision, RaftTerm: c.term}
+	v := c.viewOf(member)
+	return &pb.ResponseHeader{ClusterId: c.id, MemberId: member, Revision: v.revision, RaftTerm: v.term}
 }
 
-// status returns the status of a healthy member.
+// status returns the status of a member without a script.
 func (c *Cluster) status(member uint64) *pb.StatusResponse {
-	h := c.header(member)
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	h, v := c.header(member), c.viewOf(member)
 	return &pb.StatusResponse{
-		Header: h, Version: "3.7.3", StorageVersion: "3.7.0", Leader: c.leader,
-		RaftIndex: 10, RaftAppliedIndex: 10, RaftTerm: c.term,
+		Header: h, Version: "3.7.3", StorageVersion: "3.7.0", Leader: v.leader,
+		RaftIndex: 10, RaftAppliedIndex: 10, RaftTerm: v.term, Errors: c.statusErrors(v),
 		DbSize: 32 << 10, DbSizeInUse: 16 << 10, DbSizeQuota: 2 << 30,
 		DowngradeInfo: &pb.DowngradeInfo{},
 	}

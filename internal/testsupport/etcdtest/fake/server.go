@@ -59,6 +59,8 @@ type Server struct {
 	web     *http.Server
 	port    *port
 
+	condition condition // guarded by the cluster's mu
+
 	mu    sync.Mutex // guards the fields below
 	tell  Script
 	calls map[string]int
@@ -84,9 +86,12 @@ func newServer(t testing.TB, c *Cluster, id uint64, name string) (*Server, error
 	pb.RegisterLeaseServer(s.grpc, api)
 	pb.RegisterWatchServer(s.grpc, watches{Server: s})
 	s.web = webServer(s.either) // the port has added TLS
-	go func() { _ = s.grpc.Serve(port.rpc) }()
-	go func() { _ = s.web.Serve(port.web) }()
 	return s, nil
+}
+
+func (s *Server) serve() {
+	go func() { _ = s.grpc.Serve(s.port.rpc) }()
+	go func() { _ = s.web.Serve(s.port.web) }()
 }
 
 func (s *Server) close() {
@@ -184,6 +189,9 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 	if f := script.fault(method, req); f != nil {
 		answer, err := f.Answer(ctx)
 		return raw(answer), err
+	}
+	if err := s.awaitQuorum(ctx, req); err != nil {
+		return nil, err
 	}
 	resp, err := handle(ctx, req)
 	if err != nil || script.Bytes == nil {

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
 // errLearner is a learner's response to requests that it does not support.
@@ -49,6 +50,10 @@ func (s services) Range(_ context.Context, req *pb.RangeRequest) (*pb.RangeRespo
 }
 
 func (s services) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
+	if s.cluster.viewOf(s.ID).noSpace {
+		return nil, rpctypes.ErrGRPCNoSpace
+	}
+
 	s.cluster.mu.Lock()
 	s.cluster.revision++
 	s.cluster.mu.Unlock()

@@ -40,6 +40,8 @@ type port struct {
 	// tls is nil for none. It is atomic because a client of another test may connect at any
 	// time, for which the port belonged to a member that is gone.
 	tls atomic.Pointer[tls.Config]
+	// frozen is nil unless the member is frozen. The channel is closed when it thaws.
+	frozen atomic.Pointer[chan struct{}]
 
 	mu     sync.Mutex // guards the fields below
 	ln     net.Listener
@@ -101,6 +103,7 @@ func (p *port) take(c *conn) {
 
 // sort looks at the first bytes of a connection.
 func (p *port) sort(c *conn) {
+	p.awaitThaw()
 	config := p.tls.Load()
 	if config != nil {
 		p.mu.Lock() // dropAll reads it
@@ -141,6 +144,23 @@ func (p *port) set(w Wire) error {
 	p.wire = w
 	p.dropAll()
 	return nil
+}
+
+func (p *port) freeze() { p.frozen.CompareAndSwap(nil, new(make(chan struct{}))) }
+
+func (p *port) thaw() {
+	if thawed := p.frozen.Swap(nil); thawed != nil {
+		close(*thawed)
+	}
+}
+
+func (p *port) awaitThaw() {
+	if thawed := p.frozen.Load(); thawed != nil {
+		select {
+		case <-*thawed:
+		case <-p.closing:
+		}
+	}
 }
 
 // dropAll resets every connection. The caller holds mu.
@@ -209,7 +229,11 @@ type conn struct {
 	in   io.Reader // what was looked at, and then the rest
 }
 
-func (c *conn) Read(b []byte) (int, error) { return c.in.Read(b) }
+func (c *conn) Read(b []byte) (int, error) {
+	n, err := c.in.Read(b)
+	c.p.awaitThaw()
+	return n, err
+}
 
 // hang sends nothing until the other end gives up.
 func (c *conn) hang() {
@@ -218,6 +242,7 @@ func (c *conn) hang() {
 }
 
 func (c *conn) Write(b []byte) (int, error) {
+	c.p.awaitThaw()
 	if !c.slow {
 		return c.Conn.Write(b)
 	}
