@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -106,8 +107,19 @@ func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlig
 	}
 	return e.Dial(ctx, rpc.Target{
 		Endpoint: endpoint, TLS: d.observer.source.Dialer().TLSConfig(endpoint), Token: token,
-		Timeout: timeout, InFlight: inFlight,
+		Timeout: timeout, InFlight: inFlight, Dial: d.dialer(),
 	})
+}
+
+// dialer returns the function that connects on the cluster's network, nil if that is the operating system's.
+func (d *driver) dialer() func(context.Context, string) (net.Conn, error) {
+	network := d.c.Cluster.Network
+	if network == nil {
+		return nil
+	}
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		return network.Dial(ctx, &net.Dialer{}, "tcp", address)
+	}
 }
 
 // replace opens a new connection for a worker that has lost its connection c

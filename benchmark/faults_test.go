@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,56 +19,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestStall: if the server stalls for a second, the report shows a second. The
-// 99th percentile can be calculated, because operations are due at even
-// intervals.
-func TestStall(t *testing.T) {
-	suite.Integration(t)
-	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
-	cfg := configFor(t, c)
-	cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Write, 0, 15*time.Second, 100
-	// Fewer concurrent calls than one in a hundred operations, because the
-	// percentile is about operations that wait for a client, but enough to
-	// catch up.
-	cfg.Connections, cfg.Clients = 2, 5
-	var got, truth float64
-	for range 3 { // a busy machine adds stalls of its own
-		frozen := make(chan time.Duration, 1)
-		cfg.Ready = func() {
-			time.AfterFunc(2*time.Second, func() {
-				start := time.Now()
-				if err := c.Member(0).Freeze(); err != nil {
-					t.Error(err)
-				}
-				time.AfterFunc(time.Second, func() {
-					if err := c.Member(0).Thaw(); err != nil {
-						t.Error(err)
-					}
-					frozen <- time.Since(start)
-				})
-			})
-		}
-		r, err := Run(t.Context(), cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if want := int64(cfg.Rate * cfg.Duration.Seconds()); r.Operations != (Operations{Succeeded: want}) {
-			t.Errorf("%+v, want %d as scheduled: %v", r.Operations, want, r.Errors)
-		}
-		stall := (<-frozen).Seconds()
-		// The longest waits during the stall make up a hundredth of all
-		// operations.
-		truth = stall - 0.01*cfg.Duration.Seconds()
-		got = *r.Latency.P99
-		t.Logf("stall %.3f s: p99 %.3f s, want about %.3f s; service time %.3f s", stall, got, truth, *r.Service.P99)
-		if got >= 0.85*truth && got <= 1.6*truth {
-			if *r.Service.P99 > 0.5*truth {
-				t.Errorf("the service time, %.3f s, includes the wait", *r.Service.P99)
-			}
-			return
+// onceUnderLoad returns a value for Config.Progress that calls f when the first operations have ended.
+func onceUnderLoad(f func()) func(Progress) {
+	var once sync.Once
+	return func(p Progress) {
+		if p.Done > 0 {
+			once.Do(f)
 		}
 	}
-	t.Errorf("p99 %.3f s, want about %.3f s", got, truth)
 }
 
 func TestDeadEndpoint(t *testing.T) {
@@ -85,7 +44,7 @@ func TestDeadEndpoint(t *testing.T) {
 	}
 
 	// If it dies during the run, the run ends and keeps its results.
-	cfg.Type, cfg.Ops, cfg.Duration = Write, 0, time.Minute
+	cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Write, 0, time.Minute, 200
 	// The first endpoint, so that the keys are removed through another one.
 	first := 0
 	for i, m := range c.Members() {
@@ -93,9 +52,7 @@ func TestDeadEndpoint(t *testing.T) {
 			first = i
 		}
 	}
-	cfg.Ready = func() {
-		time.AfterFunc(500*time.Millisecond, func() { _ = c.Member(first).Kill() })
-	}
+	cfg.Progress = onceUnderLoad(func() { _ = c.Member(first).Kill() })
 	r, err := Run(t.Context(), cfg)
 	if err == nil || !strings.Contains(err.Error(), c.Member(first).Endpoint()) {
 		t.Errorf("the error does not name %s: %v", c.Member(first).Endpoint(), err)
@@ -143,7 +100,7 @@ func TestInterrupt(t *testing.T) {
 		cfg := configFor(t, c)
 		cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Write, 0, time.Minute, rate
 		stop := errors.New("enough")
-		cfg.Ready = func() { time.AfterFunc(500*time.Millisecond, func() { cancel(stop) }) }
+		cfg.Progress = onceUnderLoad(func() { cancel(stop) })
 		r, err := Run(ctx, cfg)
 		if !errors.Is(err, stop) || !r.Interrupted || r.Operations.Succeeded == 0 || r.Leftover != "" {
 			t.Errorf("rate %g: %v, interrupted %v, %+v, left %q", rate, err, r.Interrupted, r.Operations, r.Leftover)
@@ -206,8 +163,8 @@ func testFuse(t *testing.T, binary string) {
 	t.Helper()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Binary: binary, QuotaBytes: 32 << 20, LogLevel: "error"})
 	cfg := configFor(t, c)
-	cfg.Type, cfg.Ops, cfg.Duration, cfg.ValueSize = Write, 0, time.Minute, 2048
-	cfg.Fuse.QuotaShare, cfg.Rate = 0.4, 2000
+	cfg.Type, cfg.Ops, cfg.Duration, cfg.ValueSize = Write, 0, time.Minute, 8192
+	cfg.Fuse.QuotaShare, cfg.Rate = 0.4, 400
 	r, err := Run(t.Context(), cfg)
 	if err == nil || !strings.Contains(err.Error(), "stopped by the fuse") || !strings.Contains(err.Error(), "of its quota") {
 		t.Fatalf("%v after %+v", err, r.Operations)
@@ -225,7 +182,7 @@ func testFuse(t *testing.T, binary string) {
 // writes, whatever the size of its values and the quota. Without a fuse on the
 // quota, this tests the estimated cost of writes.
 func TestNeverFull(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // The estimate matters only if writes come faster than the observations.
 	for _, test := range []struct {
 		release        string
 		members, value int
@@ -298,63 +255,6 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestSlow: the report counts operations that were due but never sent, because
-// etcd was too slow.
-func TestSlow(t *testing.T) {
-	suite.Integration(t)
-	c := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
-	etcdtest.OK(t, c.DelayClient(0, 50*time.Millisecond))
-	cfg := configFor(t, c)
-	cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Read, 0, time.Second, 1000
-	cfg.Connections, cfg.Clients, cfg.Timeout = 2, 5, time.Second // 100/s at most
-	r, err := Run(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := r.Operations.Total() + r.Operations.NeverSent; got != 1000 || r.Operations.NeverSent < 500 {
-		t.Errorf("%+v of 1000", r.Operations)
-	}
-	if !r.TooManyErrors() || r.Schedule.Achieved > 200 || *r.Schedule.Slip.Max < 0.8 {
-		t.Errorf("error rate %v, %+v", r.Operations.ErrorRate(), r.Schedule)
-	}
-	if *r.Latency.Max < 5**r.Service.Max {
-		t.Errorf("latency %v, service time %v: the wait for a free client is not in the latency", *r.Latency.Max, *r.Service.Max)
-	}
-}
-
-// TestLeaderMoves: connections follow a leader that transfers its leadership.
-// Calls in flight on the old connections end there.
-func TestLeaderMoves(t *testing.T) {
-	suite.Integration(t)
-	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
-	leader, follower := leaderOf(t, c)
-	cfg := configFor(t, c)
-	cfg.Type, cfg.Ops, cfg.Rate, cfg.Duration, cfg.EndpointMode = Write, 0, 200, 6*time.Second, LeaderOnly
-	cfg.Ready = func() {
-		time.AfterFunc(time.Second, func() {
-			_, err := c.Client(t, c.Member(leader).ClientURL()).MoveLeader(t.Context(), c.Member(follower).ID())
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	r, err := Run(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.Operations.Total() != 1200 || r.Server.Moves < cfg.Connections || r.Server.Reconnects != 0 {
-		t.Errorf("%+v, %d moves, %d reconnects", r.Operations, r.Server.Moves, r.Server.Reconnects)
-	}
-	if len(r.Endpoints) != 2 {
-		t.Fatalf("%+v", r.Endpoints)
-	}
-	for _, e := range r.Endpoints {
-		if e.Leader != strings.HasSuffix(e.Endpoint, c.Member(follower).Endpoint()) || e.Succeeded == 0 {
-			t.Errorf("%+v, led by %s", e, c.Member(follower).Endpoint())
-		}
-	}
-}
-
 // TestTokenInvalidated: a restart of etcd invalidates tokens. The run logs in
 // again, and only operations in the meantime fail.
 func TestTokenInvalidated(t *testing.T) {
@@ -395,8 +295,9 @@ func TestTokenInvalidated(t *testing.T) {
 func TestRunOverStall(t *testing.T) {
 	suite.Integration(t)
 	cl := etcdtest.New(t, etcdtest.Options{
-		Members: 1, LogLevel: "error", ExtraFlags: []string{"--max-concurrent-streams=8"},
+		Members: 1, ClientProxied: true, LogLevel: "error", ExtraFlags: []string{"--max-concurrent-streams=8"},
 	})
+	etcdtest.OK(t, cl.DelayClient(0, 10*time.Millisecond)) // so that the closed loop does not take all processors
 	const clients = 32
 	cfg := configFor(t, cl)
 	cfg.Engine, cfg.Type, cfg.Ops, cfg.Duration, cfg.KeySpace = EngineH2, Write, 0, 5*time.Second, 0

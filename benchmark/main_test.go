@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestMain(m *testing.M) {
@@ -19,13 +20,13 @@ func TestMain(m *testing.M) {
 }
 
 // configFor returns a short run against the cluster, without warm-up.
-func configFor(t testing.TB, c *etcdtest.Cluster) Config {
+func configFor(t testing.TB, c interface{ Endpoints() []string }) Config {
 	t.Helper()
 	endpoints, err := config.ParseEndpoints(c.Endpoints(), false)
 	etcdtest.OK(t, err)
 	cfg := Default()
 	cfg.Cluster = config.Cluster{
-		Name: "test", Endpoints: endpoints, DialTimeout: 5 * time.Second,
+		Name: "test", Endpoints: endpoints, DialTimeout: 5 * time.Second, Network: simulated.Network(t),
 	}
 	cfg.Logger = slog.New(slog.NewTextHandler(testWriter{t}, nil))
 	cfg.Engine = EngineGRPC

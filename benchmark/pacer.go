@@ -34,9 +34,9 @@ func (p *pacer) count(t time.Duration) int64 {
 // With a schedule, each one starts when it is due, on any connection with free
 // capacity. If there is none, the workers start overdue operations themselves
 // as responses arrive.
-func (d *driver) startOperations(p *phase, timer *preciseTimer) {
+func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 	if p.pacer == nil {
-		d.startClients(p, timer)
+		d.startClients(p, sleep)
 		return
 	}
 
@@ -49,7 +49,7 @@ func (d *driver) startOperations(p *phase, timer *preciseTimer) {
 		}
 
 		if wait := time.Duration(p.pacer.due(index) - p.since(time.Now())); wait > 0 {
-			timer.sleep(min(wait, maxSleep))
+			sleep(min(wait, maxSleep))
 			continue
 		}
 
@@ -72,7 +72,7 @@ func (d *driver) startOperations(p *phase, timer *preciseTimer) {
 			w.flush()
 		}
 		if full > 0 {
-			timer.sleep(time.Millisecond)
+			sleep(time.Millisecond)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func (d *driver) startOperations(p *phase, timer *preciseTimer) {
 // startClients starts the first operation of each client of a closed loop: all
 // at once, or one after the other in a ramp. From then on, each response starts
 // the next operation.
-func (d *driver) startClients(p *phase, timer *preciseTimer) {
+func (d *driver) startClients(p *phase, sleep func(time.Duration)) {
 	total := d.c.Connections * d.c.Clients
 	for i := range total {
 		due := int64(p.ramp) * int64(i) / int64(total)
@@ -90,7 +90,7 @@ func (d *driver) startClients(p *phase, timer *preciseTimer) {
 				return
 			default:
 			}
-			timer.sleep(min(time.Duration(wait), 10*time.Millisecond))
+			sleep(min(time.Duration(wait), 10*time.Millisecond))
 		}
 		w := d.workers[i%len(d.workers)]
 		w.startNext()

@@ -129,6 +129,11 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	}
 	defer timer.close()
 
+	sleep := timer.sleep
+	if d.c.Cluster.Network != nil {
+		sleep = time.Sleep // Time may be simulated, too, and a timer of the kernel does not follow it.
+	}
+
 	d.mu.Lock()
 	d.recorders, d.kinds, d.scheduled = map[recorderKey]*recorder{}, len(p.work.kinds()), p.pacer != nil
 	d.mu.Unlock()
@@ -145,7 +150,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	if p.record {
 		collecting.Go(func() { s.collect(stopped) })
 	}
-	starting.Go(func() { d.startOperations(p, timer) })
+	starting.Go(func() { d.startOperations(p, sleep) })
 
 	err = d.await(p, limit)
 	o := phaseResult{began: p.start, took: time.Since(p.start)}

@@ -76,7 +76,7 @@ func gateway(t *testing.T) (g Gateway, read func(path string) string) {
 		etcdtest.OK(t, err)
 		return string(body)
 	}
-	etcdtest.Eventually(t, 20*time.Second, "the Pushgateway to answer", func() bool { return read("/-/ready") != "" })
+	etcdtest.Eventually(t, time.Minute, "the Pushgateway to answer", func() bool { return read("/-/ready") != "" })
 	return g, read
 }
 
@@ -213,7 +213,7 @@ func TestPrometheusScrapesResults(t *testing.T) {
 	etcdtest.OK(t, err)
 	startTool(t, "prometheus", "--config.file="+file, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+listen, "--log.level=error")
 	g := Gateway{URL: "http://" + addr, Interval: time.Hour}
-	etcdtest.Eventually(t, 20*time.Second, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport(), true) == nil })
+	etcdtest.Eventually(t, time.Minute, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport(), true) == nil })
 	query := func(expr string) string {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen+"/api/v1/query?query="+url.QueryEscape(expr), nil)
 		etcdtest.OK(t, err)

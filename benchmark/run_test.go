@@ -1,12 +1,90 @@
 package benchmark
 
 import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
+
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
+
+// TestRunAndPush runs each workload briefly on a real member, and checks what a Pushgateway receives.
+func TestRunAndPush(t *testing.T) {
+	suite.MainJob(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	cfg := configFor(t, c)
+	cfg.Engine, cfg.Ops, cfg.KeySpace, cfg.Connections = EngineAuto, 110, 40, 2 // A p99 needs 100 operations.
+	cfg.Timeout, cfg.Cluster.DialTimeout = time.Minute, time.Minute
+	cfg.SLO.AskErrorRate = true
+
+	for _, kind := range Types() {
+		cfg.Type = kind
+		r := completes(t, cfg, Operations{Succeeded: cfg.Ops})
+		if n := keysLeft(t, c); n != 0 || r.Throughput <= 0 || *r.Latency.P99 <= 0 {
+			t.Errorf("%s: %d keys are left, throughput %v, p99 %v", kind, n, r.Throughput, *r.Latency.P99)
+		}
+		prints(t, r, kind+" on cluster test, engine h2", "self-check", "110 operations", "SLO error_rate: PASS")
+
+		got := pushed(t, r)
+		for name, want := range map[string]float64{
+			"last_run_success":          1,
+			"expected_interval_seconds": 3600,
+			"operations result=success": 110,
+			"operations result=failure": 0,
+			"slo_met slo=error_rate":    1,
+			"throughput_ops_per_second": r.Throughput,
+			"latency_p50_seconds":       *r.Latency.P50,
+			"latency_p99_seconds":       *r.Latency.P99,
+		} {
+			if value, found := got["etcd_monitor_benchmark_"+name]; !found || value != want {
+				t.Errorf("%s: want %s %v in %v", kind, name, want, got)
+			}
+		}
+	}
+}
+
+// pushed pushes a report, and returns the gauges that arrive, by name and labels.
+func pushed(t *testing.T, r Report) map[string]float64 {
+	t.Helper()
+	gauges := map[string]float64{}
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		for _, part := range []string{"PUT /metrics/job/" + DefaultJob, "/cluster/" + r.Cluster, "/type/" + r.Type} {
+			if line := req.Method + " " + req.URL.Path; !strings.Contains(line, part) {
+				t.Errorf("%s lacks %s", line, part)
+			}
+		}
+
+		decoder := expfmt.NewDecoder(req.Body, expfmt.ResponseFormat(req.Header))
+		for {
+			var family dto.MetricFamily
+			if err := decoder.Decode(&family); err != nil {
+				if !errors.Is(err, io.EOF) {
+					t.Error(err)
+				}
+				return
+			}
+			for _, m := range family.GetMetric() {
+				words := []string{family.GetName()}
+				for _, l := range m.GetLabel() {
+					words = append(words, l.GetName()+"="+l.GetValue())
+				}
+				gauges[strings.Join(words, " ")] = m.GetGauge().GetValue()
+			}
+		}
+	}))
+	defer server.Close()
+
+	etcdtest.OK(t, Gateway{URL: server.URL, Interval: time.Hour, Timeout: time.Minute}.Push(t.Context(), r, true))
+	return gauges
+}
 
 // TestCounts: the report matches exactly what the members served, and no keys
 // are left.

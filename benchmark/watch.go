@@ -153,8 +153,15 @@ func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
 	if c := ws.driver.observer.source.Dialer().TLSConfig(endpoint); c != nil {
 		creds = credentials.NewTLS(c)
 	}
-	return grpc.NewClient("passthrough:///"+u.Host, grpc.WithTransportCredentials(creds),
-		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)))
+
+	options := []grpc.DialOption{
+		grpc.WithTransportCredentials(creds), grpc.WithDisableServiceConfig(),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30)),
+	}
+	if dial := ws.driver.dialer(); dial != nil {
+		options = append(options, grpc.WithContextDialer(dial))
+	}
+	return grpc.NewClient("passthrough:///"+u.Host, options...)
 }
 
 // receive records when each write of the measurement arrives.

@@ -5,6 +5,7 @@ package rpc
 import (
 	"context"
 	"crypto/tls"
+	"net"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -36,6 +37,8 @@ type Target struct {
 	Timeout time.Duration
 	// InFlight is the maximum number of concurrent calls.
 	InFlight int
+	// Dial opens the connection to a host and port; nil means TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // MaxResponse is the largest response that engines accept. A call that gets a

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/internal/socket"
 )
 
 // Engine dials connections of this package. The zero value is ready to use.
@@ -67,7 +68,7 @@ func (Engine) Dial(ctx context.Context, t rpc.Target) (rpc.Conn, error) {
 		return nil, err
 	}
 
-	dial := &singleDialer{}
+	dial := &singleDialer{target: t}
 	creds := insecure.NewCredentials()
 	if t.TLS != nil {
 		creds = &recordingCredentials{credentials.NewTLS(t.TLS), dial}
@@ -224,6 +225,8 @@ func (c *conn) Close() error {
 // singleDialer dials once and keeps the reason for a failure, because the error
 // text of grpc-go varies from run to run.
 type singleDialer struct {
+	target rpc.Target
+
 	mu     sync.Mutex // guards the fields below
 	dialed bool
 	err    error
@@ -237,7 +240,7 @@ func (d *singleDialer) dial(ctx context.Context, address string) (net.Conn, erro
 	if again {
 		return nil, errConnectionLost
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := socket.Dial(ctx, d.target, address)
 	d.record(err)
 	return conn, err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // limit returns a function that sets the timeout of a target's calls.
@@ -72,35 +73,37 @@ func TestGoAwayWithoutCalls(t *testing.T) {
 
 // If a call ends in Flush, a blocked Receive returns it.
 func TestReceiveIsWoken(t *testing.T) {
-	c := dial(t, scripted(t, func(p *peer) {
-		p.must(p.WriteGoAway(p.request(), http2.ErrCodeNo, nil))
-		p.linger()
-	}), nil)
-	c.Send(call())
-	c.Flush()
-	received := make(chan []*rpc.Call)
-	go func() {
-		done, _ := c.Receive(nil)
-		received <- done
-	}()
-	etcdtest.Eventually(t, 10*time.Second, "GOAWAY", func() bool {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		return c.draining != nil
-	})
-	etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
-	c.Send(call())
-	c.Flush()
-	select {
-	case done := <-received:
-		if len(done) != 1 || !done[0].Unsent {
-			t.Errorf("%+v", done)
+	simulated.Run(t, func(t *testing.T) {
+		c := dial(t, scripted(t, func(p *peer) {
+			p.must(p.WriteGoAway(p.request(), http2.ErrCodeNo, nil))
+			p.linger()
+		}), nil)
+		c.Send(call())
+		c.Flush()
+		received := make(chan []*rpc.Call)
+		go func() {
+			done, _ := c.Receive(nil)
+			received <- done
+		}()
+		etcdtest.Eventually(t, 10*time.Second, "GOAWAY", func() bool {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return c.draining != nil
+		})
+		etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
+		c.Send(call())
+		c.Flush()
+		select {
+		case done := <-received:
+			if len(done) != 1 || !done[0].Unsent {
+				t.Errorf("%+v", done)
+			}
+		case <-time.After(10 * time.Second):
+			t.Error("Receive is still blocked")
+			_ = c.Close()
+			<-received
 		}
-	case <-time.After(10 * time.Second):
-		t.Error("Receive is still blocked")
-		_ = c.Close()
-		<-received
-	}
+	})
 }
 
 // When a connection is lost, its calls end. Those that were still queued end as unsent.
@@ -156,52 +159,56 @@ func TestClose(t *testing.T) {
 // A call without a response times out, and its stream is cancelled. A late
 // response is ignored.
 func TestDeadline(t *testing.T) {
-	const timeout = 400 * time.Millisecond
-	cancelled := make(chan http2.ErrCode, 1)
-	c := dial(t, scripted(t, func(p *peer) {
-		id := p.request()
-		r, ok := next[*http2.RSTStreamFrame](p)
-		if !ok || r.StreamID != id {
-			t.Errorf("%v, %v", r, ok)
-			return
+	simulated.Run(t, func(t *testing.T) {
+		const timeout = 5 * time.Second
+		cancelled := make(chan http2.ErrCode, 1)
+		c := dial(t, scripted(t, func(p *peer) {
+			id := p.request()
+			r, ok := next[*http2.RSTStreamFrame](p)
+			if !ok || r.StreamID != id {
+				t.Errorf("%v, %v", r, ok)
+				return
+			}
+			cancelled <- r.ErrCode
+			p.answer(id, "late")
+			p.serve()
+		}), limit(timeout))
+		start := time.Now()
+		got := do(t, c, call())[0]
+		took := got.Ended.Sub(start)
+		if got.Code != codes.DeadlineExceeded || got.Unsent || took != timeout {
+			t.Errorf("%s %q after %v, unsent %v", got.Code, got.Message, took, got.Unsent)
 		}
-		cancelled <- r.ErrCode
-		p.answer(id, "late")
-		p.serve()
-	}), limit(timeout))
-	start := time.Now()
-	got := do(t, c, call())[0]
-	took := got.Ended.Sub(start)
-	if got.Code != codes.DeadlineExceeded || got.Unsent || took < timeout {
-		t.Errorf("%s %q after %v, unsent %v", got.Code, got.Message, took, got.Unsent)
-	}
-	t.Logf("ended after %v", took)
-	if code := <-cancelled; code != http2.ErrCodeCancel {
-		t.Error(code)
-	}
-	if got := do(t, c, got)[0]; got.Code != codes.OK || string(got.Response) != "ok" {
-		t.Errorf("%s %q", got.Code, got.Message)
-	}
+		if code := <-cancelled; code != http2.ErrCodeCancel {
+			t.Error(code)
+		}
+		if got := do(t, c, got)[0]; got.Code != codes.OK || string(got.Response) != "ok" {
+			t.Errorf("%s %q", got.Code, got.Message)
+		}
+	})
 }
 
 // Calls also time out in the queue, and while they wait for a window.
 func TestDeadlineOfWaitingCalls(t *testing.T) {
+	const timeout = 5 * time.Second
 	for name, setting := range map[string]http2.Setting{
 		"in the queue": {ID: http2.SettingMaxConcurrentStreams, Val: 0},
 		"for a window": {ID: http2.SettingInitialWindowSize, Val: 0},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runSimulated(t, name, func(t *testing.T) {
 			c := dial(t, scripted(t, func(p *peer) {
 				for p.WritePing(false, [8]byte{}) == nil {
+					time.Sleep(maxTick / 10) // Data that arrives all the time must not postpone the ticks.
 					if _, ok := next[*http2.PingFrame](p); !ok {
 						return
 					}
 				}
-			}, setting), limit(50*time.Millisecond))
+			}, setting), limit(timeout))
 			for range 3 {
+				start := time.Now()
 				for _, got := range do(t, c, calls(5)...) {
-					if got.Code != codes.DeadlineExceeded || got.Unsent {
-						t.Errorf("%s %q, unsent %v", got.Code, got.Message, got.Unsent)
+					if took := got.Ended.Sub(start); got.Code != codes.DeadlineExceeded || got.Unsent || took != timeout {
+						t.Errorf("%s %q after %v, unsent %v", got.Code, got.Message, took, got.Unsent)
 					}
 				}
 			}
@@ -216,17 +223,19 @@ func TestDeadlineOfWaitingCalls(t *testing.T) {
 
 // The server may notice the timeout of a call first.
 func TestServerCancelsLate(t *testing.T) {
-	const timeout = 50 * time.Millisecond
-	c := dial(t, scripted(t, func(p *peer) {
-		id := p.request()
-		<-time.After(timeout)
-		p.must(p.WriteRSTStream(id, http2.ErrCodeCancel))
-		p.linger()
-	}), limit(timeout))
-	etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
-	if got := do(t, c, call())[0]; got.Code != codes.DeadlineExceeded {
-		t.Errorf("%s %q", got.Code, got.Message)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		const timeout = 5 * time.Second
+		c := dial(t, scripted(t, func(p *peer) {
+			id := p.request()
+			<-time.After(timeout)
+			p.must(p.WriteRSTStream(id, http2.ErrCodeCancel))
+			p.linger()
+		}), limit(timeout))
+		etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
+		if got := do(t, c, call())[0]; got.Code != codes.DeadlineExceeded {
+			t.Errorf("%s %q", got.Code, got.Message)
+		}
+	})
 }
 
 func TestNoDeadline(t *testing.T) {
@@ -238,20 +247,28 @@ func TestNoDeadline(t *testing.T) {
 
 // A peer that has disappeared does not answer pings; one that is only slow does.
 func TestPings(t *testing.T) {
-	e := Engine{PingAfter: 100 * time.Millisecond, PingTimeout: 300 * time.Millisecond}
-	target := rpc.Target{Timeout: time.Minute, InFlight: 1}
-	t.Run("vanished", func(t *testing.T) {
-		target.Endpoint = scripted(t, (*peer).linger)
-		c := dialWith(t, e, target)
-		c.tick = 10 * time.Millisecond
-		if got := do(t, c, call())[0]; got.Code != codes.Unavailable || got.Message != errPingTimeout.Error() {
-			t.Errorf("%s %q", got.Code, got.Message)
-		}
-		over(t, c)
-	})
-	t.Run("slow", func(t *testing.T) {
+	// Silence counts from the first tick after the last data.
+	for name, test := range map[string]struct {
+		engine  Engine
+		silence time.Duration
+	}{
+		"vanished":                      {silence: 15 * time.Second},
+		"vanished, with other timeouts": {engine: Engine{PingAfter: time.Second, PingTimeout: 3 * time.Second}, silence: 4 * time.Second},
+	} {
+		runSimulated(t, name, func(t *testing.T) {
+			c := dialWith(t, test.engine, targetAt(t, scripted(t, (*peer).linger)))
+			takes(t, maxTick+test.silence, func() {
+				if got := do(t, c, call())[0]; got.Code != codes.Unavailable || got.Message != errPingTimeout.Error() {
+					t.Errorf("%s %q", got.Code, got.Message)
+				}
+			})
+			over(t, c)
+		})
+	}
+
+	runSimulated(t, "slow", func(t *testing.T) {
 		var pings atomic.Int64
-		target.Endpoint = scripted(t, func(p *peer) {
+		c := dial(t, scripted(t, func(p *peer) {
 			id := p.request()
 			for range 5 {
 				f, ok := next[*http2.PingFrame](p)
@@ -263,33 +280,37 @@ func TestPings(t *testing.T) {
 			}
 			p.answer(id, "ok")
 			p.linger()
+		}), nil)
+		takes(t, 5*(maxTick+10*time.Second)+simulated.RoundTrip, func() {
+			if got := do(t, c, call())[0]; got.Code != codes.OK || pings.Load() != 5 {
+				t.Errorf("%s %q, %d pings", got.Code, got.Message, pings.Load())
+			}
 		})
-		c := dialWith(t, e, target)
-		c.tick = 10 * time.Millisecond
-		if got := do(t, c, call())[0]; got.Code != codes.OK || pings.Load() != 5 {
-			t.Errorf("%s %q, %d pings", got.Code, got.Message, pings.Load())
-		}
 	})
 }
 
 // The peer's pings are answered while calls are in flight, at the next tick at
 // the latest.
 func TestPeersPings(t *testing.T) {
-	c := dial(t, scripted(t, func(p *peer) {
-		id := p.request()
-		for i := range byte(3) {
-			data := [8]byte{i, 2, 3, 4, 5, 6, 7, 8}
-			p.must(p.WritePing(false, data))
-			if f, ok := next[*http2.PingFrame](p); !ok || !f.IsAck() || f.Data != data {
-				t.Errorf("%v", f)
+	simulated.Run(t, func(t *testing.T) {
+		c := dial(t, scripted(t, func(p *peer) {
+			id := p.request()
+			for i := range byte(3) {
+				data := [8]byte{i, 2, 3, 4, 5, 6, 7, 8}
+				p.must(p.WritePing(false, data))
+				if f, ok := next[*http2.PingFrame](p); !ok || !f.IsAck() || f.Data != data {
+					t.Errorf("%v", f)
+				}
 			}
-		}
-		p.answer(id, "ok")
-		p.linger()
-	}), nil)
-	if got := do(t, c, call())[0]; got.Code != codes.OK {
-		t.Errorf("%s %q", got.Code, got.Message)
-	}
+			p.answer(id, "ok")
+			p.linger()
+		}), nil)
+		takes(t, 3*maxTick+simulated.RoundTrip, func() {
+			if got := do(t, c, call())[0]; got.Code != codes.OK {
+				t.Errorf("%s %q", got.Code, got.Message)
+			}
+		})
+	})
 }
 
 // When all stream IDs are used up, the connection ends after its last call.

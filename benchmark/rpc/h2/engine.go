@@ -6,13 +6,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"time"
 
 	"golang.org/x/net/http2"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	sockets "github.com/etcd-monitor/etcd-monitor/benchmark/rpc/internal/socket"
 )
 
 // Engine dials connections of this package. The zero value is ready to use.
@@ -41,7 +41,7 @@ func (e Engine) Dial(ctx context.Context, t rpc.Target) (rpc.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %s: %w", t.Endpoint, err)
 	}
-	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", u.Host)
+	raw, err := sockets.Dial(ctx, t, u.Host)
 	if err != nil {
 		return nil, err
 	}

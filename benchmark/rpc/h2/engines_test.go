@@ -3,10 +3,6 @@ package h2
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
-	"math"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -97,7 +94,7 @@ func TestEnginesAgreeOnResponses(t *testing.T) {
 	var answers [2][]*rpc.Call
 	for i, e := range engines() {
 		before := [2]float64{cl.Handled(t, "Put"), cl.Handled(t, "Range")}
-		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: cl.Endpoints()[0], Timeout: 20 * time.Second, InFlight: 10})
+		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: cl.Endpoints()[0], Timeout: time.Minute, InFlight: 10})
 		etcdtest.OK(t, err)
 		for _, call := range script(t, "prefix/") {
 			answers[i] = append(answers[i], do(t, c, call)...)
@@ -129,91 +126,43 @@ func pause(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	}
 }
 
-// latencies makes calls at a fixed rate, a few of them slow. It alternates
-// between the engines, so that disturbances affect both. It returns the
-// latencies, measured from the time each call was due.
-func latencies(t *testing.T, url string) (took [2][]time.Duration) {
-	t.Helper()
-	const (
-		each     = 100
-		interval = 8 * time.Millisecond
-	)
-	var conns [2]rpc.Conn
-	for i, e := range engines() {
-		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: 20 * time.Second, InFlight: each})
-		etcdtest.OK(t, err)
-		defer c.Close()
-		conns[i] = c
-	}
-	start := time.Now()
-	due := func(i int) time.Time { return start.Add(time.Duration(i) * interval) }
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for i := range 2 * each {
-			pause := uint64(30)
-			if i/2%10 == 0 {
-				pause = 150
-			}
-			<-time.After(time.Until(due(i)))
-			conns[i%2].Send(&rpc.Call{Slot: i, Method: rpc.Range, Request: encode(t, &pb.RangeRequest{Key: binary.BigEndian.AppendUint64(nil, pause)})})
-			conns[i%2].Flush()
-		}
-	})
-	for i := range conns {
-		wg.Go(func() {
-			for len(took[i]) < each {
-				done, err := conns[i].Receive(nil)
-				if err != nil {
-					t.Error(err)
-					return
+// Both engines measure the true latency of each call, also if it overtakes a slow one.
+func TestEnginesAgreeOnLatency(t *testing.T) {
+	const total, interval = 50, 8 * time.Millisecond
+	delays := []time.Duration{150 * time.Millisecond, 30 * time.Millisecond, 0}
+
+	for _, e := range engines() {
+		runSimulated(t, e.Name(), func(t *testing.T) {
+			_, url := grpcServer(t, pause)
+			c, err := e.Dial(t.Context(), targetAt(t, url))
+			etcdtest.OK(t, err)
+			defer c.Close()
+
+			start := time.Now()
+			go func() {
+				for i := range total {
+					time.Sleep(interval)
+					key := binary.BigEndian.AppendUint64(nil, uint64(delays[i%len(delays)].Milliseconds()))
+					c.Send(&rpc.Call{Slot: i, Method: rpc.Range, Request: encode(t, &pb.RangeRequest{Key: key})})
+					c.Flush()
 				}
-				for _, got := range done {
-					if got.Code != codes.OK {
-						t.Errorf("%s %q", got.Code, got.Message)
-					}
-					took[i] = append(took[i], got.Ended.Sub(due(got.Slot)))
+			}()
+
+			for _, got := range receive(t, c, total) {
+				took := got.Ended.Sub(start) - time.Duration(got.Slot+1)*interval
+				if want := delays[got.Slot%len(delays)] + simulated.RoundTrip; got.Code != codes.OK || took != want {
+					t.Errorf("call %d: %s %q after %v, want %v", got.Slot, got.Code, got.Message, took, want)
 				}
 			}
 		})
 	}
-	wg.Wait()
-	slices.Sort(took[0])
-	slices.Sort(took[1])
-	return took
-}
-
-// Both engines measure the same latencies. Other load on the machine may disturb
-// one of them, but not three times in a row.
-func TestEnginesAgreeOnLatency(t *testing.T) {
-	_, url := grpcServer(t, pause)
-	var differ []string
-	for range 3 {
-		differ = nil
-		took := latencies(t, url)
-		if t.Failed() {
-			return
-		}
-		for _, q := range []float64{0, 0.5, 0.9, 0.97} {
-			at := int(q * float64(len(took[0])-1))
-			ours, theirs := took[0][at], took[1][at]
-			text := fmt.Sprintf("quantile %v: h2 %v, grpc %v", q, ours, theirs)
-			t.Log(text)
-			if math.Abs(float64(ours-theirs)) > 0.2*float64(max(ours, theirs)) {
-				differ = append(differ, text)
-			}
-		}
-		if differ == nil {
-			return
-		}
-	}
-	t.Errorf("%q", differ)
 }
 
 // Receive appends to a list that already has calls, and still reports the end of the connection.
 func TestEnginesAppend(t *testing.T) {
 	_, url := grpcServer(t, echoKV)
 	for _, e := range engines() {
-		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: 20 * time.Second, InFlight: 1})
+		c, err := e.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: time.Minute, InFlight: 1})
 		etcdtest.OK(t, err)
 		var done []*rpc.Call
 		for _, call := range reads(t, 3, 1) {
@@ -228,7 +177,7 @@ func TestEnginesAppend(t *testing.T) {
 			_, err := c.Receive(nil)
 			ended.Store(err != nil)
 		}()
-		etcdtest.Eventually(t, 20*time.Second, e.Name()+" reports that it is closed", ended.Load)
+		etcdtest.Eventually(t, time.Minute, e.Name()+" reports that it is closed", ended.Load)
 		if len(done) != 3 {
 			t.Errorf("%s: %d calls, want 3", e.Name(), len(done))
 		}

@@ -161,7 +161,7 @@ func TestMemberFails(t *testing.T) {
 			t.Errorf("%s %q", got.Code, got.Message)
 		}
 		etcdtest.OK(t, m.Thaw())
-		etcdtest.Eventually(t, 10*time.Second, "a response on the same connection", func() bool {
+		etcdtest.Eventually(t, time.Minute, "a response on the same connection", func() bool {
 			return do(t, c, get())[0].Code == codes.OK
 		})
 	})

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // pattern returns n bytes without repetitions.
@@ -118,36 +119,38 @@ func TestWindowOfConnection(t *testing.T) {
 // A change of the initial window applies to open streams, too, whose windows may
 // become negative.
 func TestInitialWindowChanges(t *testing.T) {
-	c := dial(t, scripted(t, func(p *peer) {
-		sent := 0
-		for sent < 1000 {
-			d, _ := next[*http2.DataFrame](p)
-			sent += len(d.Data())
+	simulated.Run(t, func(t *testing.T) {
+		c := dial(t, scripted(t, func(p *peer) {
+			sent := 0
+			for sent < 1000 {
+				d, _ := next[*http2.DataFrame](p)
+				sent += len(d.Data())
+			}
+			setting(http2.SettingInitialWindowSize, 10)(p, 0) // now -990
+			p.must(p.WriteWindowUpdate(1, 990))               // now 0
+			p.must(p.WritePing(false, [8]byte{1}))
+			// Data sent without a window would arrive before the response to the ping.
+			for {
+				frame, err := p.ReadFrame()
+				if err != nil {
+					return
+				}
+				if _, ok := frame.(*http2.DataFrame); ok {
+					t.Error("data without a window")
+				}
+				if f, ok := frame.(*http2.PingFrame); ok && f.IsAck() {
+					break
+				}
+			}
+			setting(http2.SettingInitialWindowSize, 1<<20)(p, 0)
+			p.answer(p.request(), "ok")
+		}, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 1000}), nil)
+		one := call()
+		one.Request = pattern(50000)
+		if got := do(t, c, one)[0]; got.Code != codes.OK {
+			t.Errorf("%s %s", got.Code, got.Message)
 		}
-		setting(http2.SettingInitialWindowSize, 10)(p, 0) // now -990
-		p.must(p.WriteWindowUpdate(1, 990))               // now 0
-		p.must(p.WritePing(false, [8]byte{1}))
-		// Data sent without a window would arrive before the response to the ping.
-		for {
-			frame, err := p.ReadFrame()
-			if err != nil {
-				return
-			}
-			if _, ok := frame.(*http2.DataFrame); ok {
-				t.Error("data without a window")
-			}
-			if f, ok := frame.(*http2.PingFrame); ok && f.IsAck() {
-				break
-			}
-		}
-		setting(http2.SettingInitialWindowSize, 1<<20)(p, 0)
-		p.answer(p.request(), "ok")
-	}, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 1000}), func(target *rpc.Target) { target.Timeout = 4e9 })
-	one := call()
-	one.Request = pattern(50000)
-	if got := do(t, c, one)[0]; got.Code != codes.OK {
-		t.Errorf("%s %s", got.Code, got.Message)
-	}
+	})
 }
 
 // Frames are as large as the peer allows.
@@ -231,41 +234,43 @@ func TestLargeResponse(t *testing.T) {
 
 // Calls beyond the peer's limit are queued. A limit of 0 queues all.
 func TestMaxConcurrentStreams(t *testing.T) {
-	c := dial(t, scripted(t, func(p *peer) {
-		p.must(p.WritePing(false, [8]byte{}))
-		if f, ok := next[*http2.PingFrame](p); !ok || !f.IsAck() {
-			return
-		}
-		setting(http2.SettingMaxConcurrentStreams, 2)(p, 0)
-		open := map[uint32]bool{}
-		for len(open) < 2 {
-			open[p.request()] = true
-		}
-		for i := 0; ; i++ {
-			for id := range open {
-				delete(open, id)
-				p.answer(id, "ok")
-				break
-			}
-			id := p.request()
-			if id == 0 {
+	simulated.Run(t, func(t *testing.T) {
+		c := dial(t, scripted(t, func(p *peer) {
+			p.must(p.WritePing(false, [8]byte{}))
+			if f, ok := next[*http2.PingFrame](p); !ok || !f.IsAck() {
 				return
 			}
-			if open[id] = true; len(open) > 2 {
-				t.Errorf("%d streams are open", len(open))
+			setting(http2.SettingMaxConcurrentStreams, 2)(p, 0)
+			open := map[uint32]bool{}
+			for len(open) < 2 {
+				open[p.request()] = true
+			}
+			for i := 0; ; i++ {
+				for id := range open {
+					delete(open, id)
+					p.answer(id, "ok")
+					break
+				}
+				id := p.request()
+				if id == 0 {
+					return
+				}
+				if open[id] = true; len(open) > 2 {
+					t.Errorf("%d streams are open", len(open))
+				}
+			}
+		}, http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: 0}), nil)
+		all := calls(62)
+		for _, call := range all {
+			c.Send(call)
+		}
+		c.Flush()
+		for i, got := range receive(t, c, 61) {
+			if got.Code != codes.OK {
+				t.Errorf("call %d: %s %s", i, got.Code, got.Message)
 			}
 		}
-	}, http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: 0}), nil)
-	all := calls(62)
-	for _, call := range all {
-		c.Send(call)
-	}
-	c.Flush()
-	for i, got := range receive(t, c, 61) {
-		if got.Code != codes.OK {
-			t.Errorf("call %d: %s %s", i, got.Code, got.Message)
-		}
-	}
+	})
 }
 
 // The HPACK table is no larger than the peer allows.

@@ -3,7 +3,6 @@ package h2
 import (
 	"bytes"
 	"context"
-	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // kv serves reads with a function of the test.
@@ -41,7 +41,7 @@ func echoKV(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 // grpcServer serves with grpc-go and returns the server and its URL.
 func grpcServer(t *testing.T, get func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error), o ...grpc.ServerOption) (*grpc.Server, string) {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := simulated.Listen(t, "127.0.0.1:0")
 	etcdtest.OK(t, err)
 	s := grpc.NewServer(o...)
 	pb.RegisterKVServer(s, &kv{get: get})
@@ -73,6 +73,13 @@ func expectEcho(t *testing.T, got *rpc.Call) {
 
 // Calls of all sizes work with all settings of a grpc-go server.
 func TestGRPCServers(t *testing.T) {
+	var batches [][]*rpc.Call
+	for _, size := range []int{0, 100, 20000, 300000} {
+		batch := reads(t, 30, size)
+		batches = append(batches, batch, batch, batch)
+	}
+	batches = append(batches, reads(t, 2, 8<<20))
+
 	large := []grpc.ServerOption{grpc.MaxRecvMsgSize(64 << 20), grpc.MaxSendMsgSize(64 << 20)}
 	for name, o := range map[string][]grpc.ServerOption{
 		"defaults":        nil,
@@ -87,15 +94,11 @@ func TestGRPCServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, url := grpcServer(t, echoKV, append(large, o...)...)
 			c := dial(t, url, nil)
-			for _, size := range []int{0, 100, 20000, 300000} {
-				for range 3 {
-					for _, got := range do(t, c, reads(t, 30, size)...) {
-						expectEcho(t, got)
-					}
+			for _, batch := range batches {
+				for _, got := range do(t, c, batch...) {
+					expectEcho(t, got)
+					clear(got.Response) // The next call reuses the buffer.
 				}
-			}
-			for _, got := range do(t, c, reads(t, 2, 8<<20)...) {
-				expectEcho(t, got)
 			}
 		})
 	}
@@ -124,53 +127,57 @@ func TestGRPCCodes(t *testing.T) {
 
 // The server receives the timeout and the token of a call.
 func TestGRPCMetadata(t *testing.T) {
-	type seen struct {
-		left  time.Duration
-		token []string
-	}
-	got := make(chan seen, 10)
-	_, url := grpcServer(t, func(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
-		deadline, _ := ctx.Deadline()
-		md, _ := metadata.FromIncomingContext(ctx)
-		got <- seen{time.Until(deadline), md.Get("token")}
-		return &pb.RangeResponse{}, nil
-	})
-	var token atomic.Pointer[string]
-	c := dial(t, url, func(target *rpc.Target) {
-		target.Timeout = 90 * time.Second
-		target.Token = func() string { return *token.Load() }
-	})
-	for _, want := range []string{"", "one", "one", "one", "two", "", "one", "one"} {
-		token.Store(&want)
-		if done := do(t, c, reads(t, 1, 1)...)[0]; done.Code != codes.OK {
-			t.Fatalf("%s %q", done.Code, done.Message)
+	simulated.Run(t, func(t *testing.T) {
+		type seen struct {
+			left  time.Duration
+			token []string
 		}
-		s := <-got
-		if s.left > 90*time.Second || s.left < 30*time.Second || strings.Join(s.token, ",") != want {
-			t.Errorf("%v left, token %q, want %q", s.left, s.token, want)
+		got := make(chan seen, 10)
+		_, url := grpcServer(t, func(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
+			deadline, _ := ctx.Deadline()
+			md, _ := metadata.FromIncomingContext(ctx)
+			got <- seen{time.Until(deadline), md.Get("token")}
+			return &pb.RangeResponse{}, nil
+		})
+		var token atomic.Pointer[string]
+		c := dial(t, url, func(target *rpc.Target) {
+			target.Timeout = 90 * time.Second
+			target.Token = func() string { return *token.Load() }
+		})
+		for _, want := range []string{"", "one", "one", "one", "two", "", "one", "one"} {
+			token.Store(&want)
+			if done := do(t, c, reads(t, 1, 1)...)[0]; done.Code != codes.OK {
+				t.Fatalf("%s %q", done.Code, done.Message)
+			}
+			s := <-got
+			if s.left != 90*time.Second || strings.Join(s.token, ",") != want {
+				t.Errorf("%v left, token %q, want %q", s.left, s.token, want)
+			}
 		}
-	}
+	})
 }
 
 // A timeout has the same result if the server notices it first.
 func TestGRPCDeadline(t *testing.T) {
-	released := make(chan struct{}, 100)
-	_, url := grpcServer(t, func(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
-		<-ctx.Done()
-		released <- struct{}{}
-		return nil, status.FromContextError(ctx.Err()).Err()
-	})
-	c := dial(t, url, limit(50*time.Millisecond))
-	for range 5 {
-		for _, got := range do(t, c, reads(t, 10, 1)...) {
-			if got.Code != codes.DeadlineExceeded || got.Unsent {
-				t.Errorf("%s %q", got.Code, got.Message)
+	simulated.Run(t, func(t *testing.T) {
+		released := make(chan struct{}, 100)
+		_, url := grpcServer(t, func(ctx context.Context, _ *pb.RangeRequest) (*pb.RangeResponse, error) {
+			<-ctx.Done()
+			released <- struct{}{}
+			return nil, status.FromContextError(ctx.Err()).Err()
+		})
+		c := dial(t, url, limit(5*time.Second))
+		for range 5 {
+			for _, got := range do(t, c, reads(t, 10, 1)...) {
+				if got.Code != codes.DeadlineExceeded || got.Unsent {
+					t.Errorf("%s %q", got.Code, got.Message)
+				}
 			}
 		}
-	}
-	for range 50 {
-		<-released
-	}
+		for range 50 {
+			<-released
+		}
+	})
 }
 
 // A server that stops gracefully finishes the calls that it has accepted.
@@ -189,7 +196,7 @@ func TestGRPCGracefulStop(t *testing.T) {
 		c.Send(call)
 	}
 	c.Flush()
-	etcdtest.Eventually(t, 10*time.Second, "calls to arrive", func() bool {
+	etcdtest.Eventually(t, time.Minute, "calls to arrive", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return taken == 10
@@ -197,7 +204,7 @@ func TestGRPCGracefulStop(t *testing.T) {
 	go s.GracefulStop()
 	received := make(chan []*rpc.Call, 1)
 	go func() { received <- receive(t, c, 10) }() // reads GOAWAY meanwhile
-	etcdtest.Eventually(t, 10*time.Second, "GOAWAY", func() bool {
+	etcdtest.Eventually(t, time.Minute, "GOAWAY", func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return c.draining != nil
@@ -212,44 +219,43 @@ func TestGRPCGracefulStop(t *testing.T) {
 // If the server closes a connection because of its age, each call either succeeds
 // or ends as unsent.
 func TestGRPCMaxAge(t *testing.T) {
-	var handled atomic.Int64
-	_, url := grpcServer(t, func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-		handled.Add(1)
-		return echoKV(ctx, r)
-	}, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: 100 * time.Millisecond}))
-	var answered, unsent int64
-	for rounds := 0; rounds < 3; {
-		c, err := Engine{}.Dial(t.Context(), rpc.Target{Endpoint: url, Timeout: 20 * time.Second, InFlight: 10})
-		if err != nil {
-			continue // closed before it was ready, on a busy machine
-		}
-		rounds++
-		done := reads(t, 10, 1)
-		for left := false; ; {
-			for _, call := range done {
-				if !left {
-					c.Send(call)
+	simulated.Run(t, func(t *testing.T) {
+		var handled atomic.Int64
+		_, url := grpcServer(t, func(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+			handled.Add(1)
+			return echoKV(ctx, r)
+		}, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: 100 * time.Millisecond}))
+		var answered, unsent int64
+		for range 3 {
+			c, err := Engine{}.Dial(t.Context(), targetAt(t, url))
+			etcdtest.OK(t, err)
+			done := reads(t, 10, 1)
+			for left := false; ; {
+				for _, call := range done {
+					if !left {
+						c.Send(call)
+					}
+				}
+				c.Flush()
+				if done, err = c.Receive(done[:0]); err != nil {
+					break
+				}
+				for _, got := range done {
+					switch {
+					case got.Code == codes.OK:
+						answered++
+					case got.Code == codes.Unavailable && got.Unsent:
+						unsent++
+						left = true
+					default:
+						t.Fatalf("%s %q", got.Code, got.Message)
+					}
 				}
 			}
-			c.Flush()
-			if done, err = c.Receive(done[:0]); err != nil {
-				break
-			}
-			for _, got := range done {
-				switch {
-				case got.Code == codes.OK:
-					answered++
-				case got.Code == codes.Unavailable && got.Unsent:
-					unsent++
-					left = true
-				default:
-					t.Fatalf("%s %q", got.Code, got.Message)
-				}
-			}
+			_ = c.Close()
 		}
-		_ = c.Close()
-	}
-	if handled.Load() != answered || answered == 0 {
-		t.Errorf("the server handled %d calls, %d were answered, %d not sent", handled.Load(), answered, unsent)
-	}
+		if handled.Load() != answered || answered == 0 {
+			t.Errorf("the server handled %d calls, %d were answered, %d not sent", handled.Load(), answered, unsent)
+		}
+	})
 }

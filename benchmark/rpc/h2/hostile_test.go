@@ -1,6 +1,7 @@
 package h2
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // violations are protocol violations by the peer that end the connection, with
@@ -163,7 +165,6 @@ func TestDialFails(t *testing.T) {
 			_, _ = io.Copy(io.Discard, c) // otherwise the kernel resets the connection
 		}
 	}
-	hang := func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 	for name, test := range map[string]struct {
 		serve func(net.Conn)
 		text  string
@@ -177,23 +178,31 @@ func TestDialFails(t *testing.T) {
 		"resets":                   {func(c net.Conn) { _ = c.(*net.TCPConn).SetLinger(0) }, "connection"},
 		"half a frame":             {closing(string(fake.Preface[:5])), "closed the connection before"},
 		"GOAWAY":                   {answer(string(fake.Preface) + string(fake.GoAway)), "is closing the connection"},
-		"hangs":                    {hang, "no response to HTTP/2: context deadline exceeded"},
-		"hangs after half a frame": {answer(string(fake.Preface[:5])), "no response to HTTP/2: context deadline exceeded"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			soon(t, func() {
-				c, err := Engine{}.Dial(ctx, rpc.Target{Endpoint: fake.TCP(t, test.serve), Timeout: time.Second, InFlight: 1})
-				if err == nil {
-					_ = c.Close()
-				}
-				if err == nil || !strings.Contains(err.Error(), test.text) {
-					t.Errorf("%v, want %q in it", err, test.text)
-				}
-			})
-			noneLeft(t)
+		t.Run(name, func(t *testing.T) { dialFails(t, test.serve, test.text) })
+	}
+
+	for name, sent := range map[string][]byte{"hangs": nil, "hangs after half a frame": fake.Preface[:5]} {
+		runSimulated(t, name, func(t *testing.T) {
+			takes(t, time.Minute, func() { dialFails(t, answer(string(sent)), "no response to HTTP/2: context deadline exceeded") })
 		})
+	}
+}
+
+// dialFails checks the error of a Dial that may take a minute.
+func dialFails(t *testing.T, serve func(net.Conn), text string) {
+	t.Helper()
+	target := targetAt(t, fake.TCP(t, serve))
+	t.Cleanup(func() { noneLeft(t) })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	c, err := Engine{}.Dial(ctx, target)
+	if err == nil {
+		_ = c.Close()
+	}
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("%v, want %q in it", err, text)
 	}
 }
 
@@ -208,31 +217,34 @@ func memory() uint64 {
 // If a peer does not read, calls time out, buffers do not grow with the number of
 // calls, and Close does not block.
 func TestPeerThatDoesNotRead(t *testing.T) {
-	hold := make(chan struct{})
-	defer close(hold)
-	c := dial(t, scripted(t, func(p *peer) {
-		p.must(p.WriteWindowUpdate(0, maxWindow-initialWindow))
-		<-hold
-	}, http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow}), func(target *rpc.Target) { target.Timeout = 30 * time.Millisecond })
-	before := memory()
-	all := calls(64)
-	request := make([]byte, 1<<20)
-	soon(t, func() {
-		for range 20 {
-			for _, call := range all {
-				call.Request = request
-			}
-			for _, got := range do(t, c, all...) {
-				if got.Code != codes.DeadlineExceeded {
-					t.Fatalf("%s %s", got.Code, got.Message)
+	simulated.Run(t, func(t *testing.T) {
+		const timeout = 400 * time.Millisecond // All calls end before the missing response to a ping ends the connection.
+		hold := make(chan struct{})
+		defer close(hold)
+		c := dial(t, scripted(t, func(p *peer) {
+			p.must(p.WriteWindowUpdate(0, maxWindow-initialWindow))
+			<-hold
+		}, http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow}), limit(timeout))
+		before := memory()
+		all := calls(64)
+		request := make([]byte, 1<<20)
+		takes(t, 20*timeout, func() {
+			for range 20 {
+				for _, call := range all {
+					call.Request = request
+				}
+				for _, got := range do(t, c, all...) {
+					if got.Code != codes.DeadlineExceeded {
+						t.Fatalf("%s %s", got.Code, got.Message)
+					}
 				}
 			}
+		})
+		if after := memory(); after > before+16<<20 {
+			t.Errorf("the heap grew from %d to %d bytes for 1.3 GB of requests", before, after)
 		}
+		takes(t, 0, func() { _ = c.Close() })
 	})
-	if after := memory(); after > before+16<<20 {
-		t.Errorf("the heap grew from %d to %d bytes for 1.3 GB of requests", before, after)
-	}
-	soon(t, func() { _ = c.Close() })
 }
 
 // A peer that sends pings or settings without reading the responses is disconnected.
@@ -243,6 +255,7 @@ func TestPeerFloods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := dial(t, scripted(t, func(p *peer) {
+				p.Framer = http2.NewFramer(bufio.NewWriter(p.conn), nil) // A system call for each frame would take seconds.
 				for ask(p) == nil {
 				}
 			}), func(target *rpc.Target) { target.Timeout = 2 * time.Minute })

@@ -1,6 +1,8 @@
 package h2
 
 import (
+	"context"
+	"net"
 	"os"
 	"runtime"
 	"strings"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestMain(m *testing.M) {
@@ -20,11 +23,38 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// targetAt returns a target on the network of the test.
+func targetAt(t testing.TB, endpoint string) rpc.Target {
+	target := rpc.Target{Endpoint: endpoint, Timeout: time.Minute, InFlight: 64}
+	if network := simulated.Network(t); network != nil {
+		target.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return network.Dial(ctx, &net.Dialer{}, "tcp", address)
+		}
+	}
+	return target
+}
+
+// runSimulated runs a subtest on simulated time.
+func runSimulated(t *testing.T, name string, f func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { simulated.Run(t, f) })
+}
+
+// takes checks how much simulated time f takes.
+func takes(t *testing.T, want time.Duration, f func()) {
+	t.Helper()
+	start := time.Now()
+	f()
+	if took := time.Since(start); took != want {
+		t.Errorf("it took %v, want %v", took, want)
+	}
+}
+
 // dial connects to an endpoint; change may modify the target. At the end of the
 // test, it checks that no goroutines are left.
 func dial(t testing.TB, endpoint string, change func(*rpc.Target)) *conn {
 	t.Helper()
-	target := rpc.Target{Endpoint: endpoint, Timeout: 20 * time.Second, InFlight: 64}
+	target := targetAt(t, endpoint)
 	if change != nil {
 		change(&target)
 	}
@@ -48,7 +78,7 @@ func dialWith(t testing.TB, e Engine, target rpc.Target) *conn {
 func noneLeft(t testing.TB) {
 	t.Helper()
 	var left string
-	for range 100 {
+	for start := time.Now(); time.Since(start) < time.Minute; {
 		left = ""
 		buf := make([]byte, 1<<20)
 		for g := range strings.SplitSeq(string(buf[:runtime.Stack(buf, true)]), "\n\n") {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -161,14 +160,4 @@ func over(t *testing.T, c rpc.Conn) error {
 		t.Errorf("then received %d calls and %v, want %v", len(done), again, err)
 	}
 	return err
-}
-
-// soon fails the test if f takes too long.
-func soon(t *testing.T, f func()) {
-	t.Helper()
-	start := time.Now()
-	f()
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("it took %v", took)
-	}
 }

@@ -45,13 +45,13 @@ func TestSocket(t *testing.T) {
 			var drained atomic.Int64
 			s.onDrained(func(error) { drained.Add(1) })
 			want := pattern(30 << 20) // more than the kernel buffers
-			soon(t, func() {
-				for rest := want; len(rest) > 0; {
-					n, err := s.Write(rest[:min(len(rest), 100001)])
-					etcdtest.OK(t, err)
-					rest = rest[n:]
-				}
-			})
+
+			// The peer does not read yet, so a Write that blocks would never return.
+			for rest := want; len(rest) > 0; {
+				n, err := s.Write(rest[:min(len(rest), 100001)])
+				etcdtest.OK(t, err)
+				rest = rest[n:]
+			}
 			if s.backlog() == 0 {
 				t.Error("no backlog")
 			}
