@@ -35,7 +35,7 @@ LDFLAGS = -s -w $(call stamp,Version,$(VERSION)) $(call stamp,BuildUser,$(BUILD_
 
 # The race detector needs cgo, a C compiler and its headers.
 RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
-	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race $(UNWATCHED))
+	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race -gcflags=all=-dwarf=false $(UNWATCHED))
 # The checks of pointers take most of the time of SQLite, which is translated C, and bcrypt shares
 # no memory. Leave no other package out: its copies of generic code would hide the locks of others.
 UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
@@ -79,6 +79,9 @@ demo: build tools ## run the whole system on this machine, with a menu of faults
 # cluster, so the tiers run one after another, also with make -j.
 .NOTPARALLEL:
 .PHONY: test check test-race test-rules test-integration test-rest test-all
+# The compiler and the linker take a fifth less time if they collect their garbage less often.
+test check test-race test-rules lint: export GOGC ?= 400
+
 test: ## the tests that need only Go: tables, simulated members, and the main job on real etcd
 	$(GO) test $(PACKAGES)
 
@@ -96,7 +99,7 @@ ALL_TIERS = ETCDTEST_TIER=all
 test-race: test-programs ## make test with the race detector
 	@$(FIND_RACE); $(TESTRUN) -results .build/tests-race.txt $(PACKAGES) -- -count 1 -vet off $$race
 
-test-rules: rule-tools test-programs ## rules and dashboards, with promtool, replays and Grafana's library
+test-rules: rule-tools test-programs ## rules and dashboards, with promtool, replays and Grafana's library; and whatever else computes for long
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
 test-integration: tools test-programs ## real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -46,28 +45,17 @@ func apart(t *testing.T, programs []string, script string, args ...string) []str
 		etcdtest.Eventually(t, startLimit, "the control groups are empty and can be removed", func() bool {
 			return exec.Command("find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/"+cgroupOf(t)+"*", "-exec", "rmdir", "{}", "+").Run() == nil //nolint:noctx // it terminates
 		})
-		if text := read(t, log.Name()); t.Failed() || t.Skipped() {
+		if text := read(t, log.Name()); t.Failed() {
 			t.Logf("%s: %s", script, text[max(0, len(text)-4000):])
 		}
 	})
 	first, here := "", processesOf(t, "self")
-	machine(t, startLimit, "namespaces have a first process", func() bool {
+	etcdtest.Eventually(t, startLimit, "namespaces have a first process", func() bool {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", process.PID()))
 		first = strings.TrimSpace(string(text))
 		return err == nil && first != "" && !slices.Contains([]string{"", here}, processesOf(t, first)) // the shell has children, too
 	})
 	return []string{"nsenter", "--target=" + first, "--mount", "--net", "--pid"}
-}
-
-// machine waits for what depends on this machine, not on the product. If it may not do that, as
-// in some containers, the test is skipped.
-func machine(t *testing.T, limit time.Duration, what string, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(limit); !holds(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Skipf("*** NOT TESTED: not within %s on this machine: %s ***", limit, what)
-		}
-	}
 }
 
 // processesOf returns the namespace of a process ID, or "" if there is no such process.

@@ -58,7 +58,7 @@ func golden(t *testing.T, file string, want []byte) {
 		return
 	}
 	if !bytes.Equal(read(t, file), want) {
-		t.Errorf("%s is out of date: run go test ./deploy -run '^%s$' -update", file, t.Name())
+		t.Errorf("%s is out of date: run make manifests, or go test ./deploy -run '^%s$' -update", file, t.Name())
 	}
 }
 

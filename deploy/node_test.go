@@ -23,7 +23,7 @@ func startNode(t *testing.T) *controlPlane {
 	etcdtest.OK(t, err)
 	needed := []string{"containerd", "ctr", "runc", filepath.Join(k.programs, "kubelet")} // which only a downloaded Kubernetes has
 	k.enter = append(apart(t, needed, "node.sh", k.dir, k.programs, etcdtest.Binary(t, "3.6"), monitor, cgroupOf(t)+"-pods"), "--wd="+here)
-	machine(t, 5*startLimit, "a real node is ready", func() bool {
+	etcdtest.Eventually(t, 5*startLimit, "a real node is ready", func() bool {
 		ready, err := k.run(t, "", "kubectl", "get", `--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}`, "node", "cp-1")
 		return err == nil && ready == "True"
 	})

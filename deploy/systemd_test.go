@@ -88,7 +88,7 @@ func boot(t *testing.T, root string, programs ...string) func(command ...string)
 		}
 		return string(out)
 	}
-	machine(t, startLimit, "systemd has started", func() bool {
+	etcdtest.Eventually(t, startLimit, "systemd has started", func() bool {
 		return suite.Command(t, enter[0], append(enter[1:], "systemctl", "is-active", "basic.target")...).Run() == nil
 	})
 	return run

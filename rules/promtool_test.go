@@ -42,9 +42,7 @@ func promtool(t *testing.T, args ...string) {
 // runPromtool returns the output, and an error if promtool finds a problem.
 func runPromtool(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	// It only computes. Tests in other packages measure time, so they take precedence. With the
-	// lowest priority, it would hardly run on a machine that has other work.
-	cmd := suite.Command(t, "nice", append([]string{"-n", "5", buildtest.Tool(t, "promtool")}, args...)...)
+	cmd := suite.Command(t, buildtest.Tool(t, "promtool"), args...)
 	cmd.Env = append(os.Environ(), "GOGC=400") // 20 % faster, for some more memory
 	out, err := cmd.CombinedOutput()
 	return string(out), err

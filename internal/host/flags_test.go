@@ -25,7 +25,7 @@ var unlisted = strings.Fields(`cluster-active-size cluster-remove-delay cluster-
 // TestFlags asks each version of etcd which flags it has, and what their values must be. With --version,
 // etcd ends as soon as it has parsed them.
 func TestFlags(t *testing.T) {
-	suite.Integration(t)
+	suite.Rules(t) // It starts a thousand processes, none of which serves.
 	binaries := map[string]string{"3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
 	for _, minor := range Minors[:3] {
 		binaries[minor] = etcdtest.Binary(t, minor)
@@ -66,7 +66,7 @@ func TestFlags(t *testing.T) {
 	for row := range strings.Lines(table) {
 		// The 3.4 of conda-forge is older than Debian's, and lacks some of its flags.
 		if !strings.Contains("\n"+flagTable, "\n"+row) && !strings.Contains(flagTable, strings.Replace(row, " 3.5", " 3.4 3.5", 1)) {
-			t.Errorf("flags.txt lacks %q: run go test ./internal/host -update", row)
+			t.Errorf("flags.txt lacks %q: run ETCDTEST_TIER=all go test ./internal/host -update", row)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 type scenario struct {
 	name  string // of the test
 	fault string // description for the document
-	quick bool   // also runs in make test
+	quick bool   // also runs in make test-integration
 
 	cluster   etcdtest.Options
 	before    func(*rig, *etcdtest.Options) // completes cluster
@@ -113,7 +113,7 @@ func (s *scenario) run(t *testing.T) result {
 		})
 		r.wait(linger)
 	}
-	if os.Getenv("ETCD_MONITOR_FAULTS") != "" { // make test has no time for it
+	if os.Getenv("ETCD_MONITOR_FAULTS") != "" { // make test-integration has no time for it
 		r.wait(decided - time.Since(injected))
 		r.noWrongRemedy(s)
 	}

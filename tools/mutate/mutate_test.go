@@ -5,11 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // Exactly those mutants survive that the tiny tests do not cover: `max`, the
 // matcher for data, and the value of exactly 0.8.
 func TestSurvivorsAreFound(t *testing.T) {
+	suite.Rules(t)
 	var out, errs bytes.Buffer
 	code := run(t.Context(), []string{"-want", "95", "testdata/tiny.rules.yml"}, &out, &errs)
 	if code != 1 {

@@ -88,7 +88,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		}
 
 		binary := filepath.Join(dir, fmt.Sprintf("%s-%d.test", filepath.Base(p.Dir), i))
-		builds = append(builds, g.command(ctx, slices.Concat([]string{"test", "-c", "-o", binary}, g.testFlags, []string{p.ImportPath})...))
+		builds = append(builds, g.command(ctx, slices.Concat([]string{"test", "-c", "-ldflags=-s", "-o", binary}, g.testFlags, []string{p.ImportPath})...))
 
 		perProcess := len(tests)
 		if g.apart {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
@@ -102,27 +103,31 @@ func TestSegmentsAreReplacedUntilAnError(t *testing.T) {
 }
 
 func TestHangingSyncIsReported(t *testing.T) {
-	for _, interrupt := range []bool{false, true} {
-		ctx, cancel := context.WithCancel(t.Context())
-		c, release := configFor(t.TempDir()), make(chan struct{})
-		if !interrupt {
-			c.Timeout = 2 * time.Second
-		}
-		c.sync = func(*os.File) error {
-			if interrupt {
-				cancel()
+	for interrupt, wait := range map[bool]time.Duration{false: DefaultTimeout + pollInterval, true: time.Millisecond + interruptGrace} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			c, release := configFor(t.TempDir()), make(chan struct{})
+			c.Timeout = DefaultTimeout
+			c.sync = func(*os.File) error {
+				if interrupt {
+					<-time.After(time.Millisecond)
+					cancel()
+				}
+				<-release
+				return nil
 			}
-			<-release
-			return nil
-		}
 
-		r, err := Run(ctx, c)
-		if (err != nil) != interrupt || r.Interrupted != interrupt || r.Verdict != Fail || r.Unfinished == nil || r.Sync.Max != nil {
-			t.Errorf("interrupt %t: %v: %+v", interrupt, err, r)
-		}
-		close(release)
-		cancel()
-		etcdtest.Eventually(t, time.Minute, "the segment is removed", func() bool { return isEmpty(c.Dir) })
+			r, err := Run(ctx, c)
+			close(release)
+			if (err != nil) != interrupt || r.Interrupted != interrupt || r.Verdict != Fail || r.Unfinished == nil || r.Sync.Max != nil {
+				t.Fatalf("interrupt %t: %v: %+v", interrupt, err, r)
+			}
+			if r.Unfinished.Seconds != wait.Seconds() {
+				t.Errorf("interrupt %t: it gave up after %v s, want %v", interrupt, r.Unfinished.Seconds, wait)
+			}
+			etcdtest.Eventually(t, time.Minute, "the segment is removed", func() bool { return isEmpty(c.Dir) })
+		})
 	}
 }
 

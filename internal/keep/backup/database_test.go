@@ -218,7 +218,7 @@ func TestUnclearArchives(t *testing.T) {
 
 // The limits are those of the whole file, however it is nested and whatever its database claims.
 func TestNestedBombs(t *testing.T) {
-	suite.Integration(t)
+	suite.Rules(t) // It unpacks gigabytes.
 	zeros := zstandard(make([]byte, 1<<20))
 	padded := func(head []byte, mib int) []byte { return append(zstandard(head), bytes.Repeat(zeros, mib)...) }
 

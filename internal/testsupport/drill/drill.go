@@ -20,7 +20,7 @@ type Drill struct {
 	Options etcdtest.Options
 	// Only limits the drill to these releases, if the fault cannot be caused on the others.
 	Only []string
-	// Quick drills are part of make test.
+	// Quick drills are part of make test-integration.
 	Quick bool
 	Run   func(*Site)
 

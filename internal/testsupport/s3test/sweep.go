@@ -4,15 +4,16 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// runLimit ends a run that hangs. It is generous, for busy machines.
-const runLimit = 2 * time.Minute
+// runLimit ends a run that hangs. It leaves time for every attempt at a request to stall.
+const runLimit = 10 * time.Minute
 
 // A Sweep records the requests of a good run, and then fails each of them in every way, once and
 // from then on. Each run must end, and either succeed or give the true reason. It must survive a
@@ -21,6 +22,8 @@ type Sweep struct {
 	Objects map[string][]byte // in the store before each run
 	// Parallel is the number of runs at a time. Most of them wait for a stalled request.
 	Parallel int
+	// Simulated puts each run on simulated time, one after another. Run must then dial nothing but the store.
+	Simulated bool
 	// Run works with the store at that URL, and returns the error that a user would see. It
 	// reports to t what must hold whether it has failed or not.
 	Run func(ctx context.Context, t *testing.T, url string, store *Memory) error
@@ -35,7 +38,7 @@ func (s Sweep) Do(t *testing.T) {
 	}
 
 	var all sync.WaitGroup
-	turns := make(chan struct{}, s.Parallel)
+	turns := make(chan struct{}, max(s.Parallel, 1))
 	for _, f := range faults {
 		for _, target := range good.seen {
 			for _, lasting := range []bool{false, true} {
@@ -64,17 +67,28 @@ func (s Sweep) try(t *testing.T, b *saboteur) {
 	}
 }
 
-func (s Sweep) run(t *testing.T, b *saboteur) error {
+func (s Sweep) run(t *testing.T, b *saboteur) (err error) {
+	if !s.Simulated {
+		return s.runAgainst(t, b)
+	}
+
+	simulated.Run(t, func(t *testing.T) {
+		simulated.ReplaceDefaultTransport(t)
+		err = s.runAgainst(t, b)
+	})
+	return err
+}
+
+func (s Sweep) runAgainst(t *testing.T, b *saboteur) error {
 	b.store = NewMemory(s.Objects)
 	ended, end := context.WithCancel(t.Context())
 	b.ended = ended
-	server := httptest.NewServer(b)
-	defer server.Close()
+	url := simulated.WebServer(t, b)
 	defer end()
 
 	ctx, cancel := context.WithTimeout(t.Context(), runLimit)
 	defer cancel()
-	err := s.Run(ctx, t, server.URL, b.store)
+	err := s.Run(ctx, t, url, b.store)
 	if ctx.Err() != nil {
 		t.Errorf("it did not end within %s", runLimit)
 	}

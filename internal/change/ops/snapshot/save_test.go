@@ -240,7 +240,9 @@ func packed(t *testing.T, good string) {
 // are left.
 func fullDisk(t *testing.T, o Options) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	etcdtest.OK(t, err)
+	if err != nil {
+		t.Skipf("*** NOT TESTED: only Linux has a device that is always full: %v ***", err)
+	}
 	defer func() { _ = full.Close() }()
 	_, err = Stream(t.Context(), o, full)
 	if !errors.Is(err, syscall.ENOSPC) || strings.Count(err.Error(), "\n") > 0 {
@@ -248,7 +250,7 @@ func fullDisk(t *testing.T, o Options) {
 	}
 	dir := t.TempDir()
 	if exec.Command("mount", "-t", "tmpfs", "-o", "size=1m", "none", dir).Run() != nil {
-		return // only root is allowed to
+		t.Skip("*** NOT TESTED: only root can mount a small disk ***")
 	}
 	defer func() { etcdtest.OK(t, exec.Command("umount", "-l", dir).Run()) }() // etcd leaves files open when it panics
 	greedy := o

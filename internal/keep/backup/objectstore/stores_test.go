@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -26,6 +27,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/s3test"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func noise(size int) []byte {
@@ -34,12 +36,12 @@ func noise(size int) []byte {
 	return b
 }
 
-// impatient shortens the waits for a store that fails.
+// impatient shortens the pause before a request is repeated.
 func impatient(t *testing.T) {
 	t.Helper()
-	limit, unit := StallLimit, minio.DefaultRetryUnit
-	t.Cleanup(func() { StallLimit, minio.DefaultRetryUnit = limit, unit })
-	StallLimit, minio.DefaultRetryUnit = time.Second, time.Millisecond
+	unit := minio.DefaultRetryUnit
+	t.Cleanup(func() { minio.DefaultRetryUnit = unit })
+	minio.DefaultRetryUnit = time.Millisecond
 }
 
 // served returns the bucket of a store that answers with the handler.
@@ -186,7 +188,7 @@ func TestWrongRange(t *testing.T) {
 type slowly struct{ io.Reader }
 
 func (s slowly) Read(p []byte) (int, error) {
-	<-time.After(StallLimit / 10)
+	<-time.After(StallLimit - time.Nanosecond)
 	return s.Reader.Read(p[:min(len(p), 1)])
 }
 
@@ -197,23 +199,24 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 
 // The deadline is on progress: either direction may take longer than it.
 func TestSlowTransfer(t *testing.T) {
-	impatient(t)
-	content := noise(11)
-	var sent *http.Request
-	transport := stallTransport{roundTrip(func(r *http.Request) (*http.Response, error) {
-		sent = r
-		got, err := io.ReadAll(slowly{r.Body})
-		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(slowly{bytes.NewReader(got)})}, err
-	})}
+	synctest.Test(t, func(t *testing.T) {
+		content := noise(11)
+		var sent *http.Request
+		transport := stallTransport{roundTrip(func(r *http.Request) (*http.Response, error) {
+			sent = r
+			got, err := io.ReadAll(slowly{r.Body})
+			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(slowly{bytes.NewReader(got)})}, err
+		})}
 
-	request := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/", bytes.NewReader(content))
-	request.Header.Set("Range", "bytes=0-")
-	answer, err := transport.RoundTrip(request)
-	etcdtest.OK(t, err)
-	if got, err := io.ReadAll(answer.Body); err != nil || !bytes.Equal(got, content) || sent.Context().Err() != nil {
-		t.Errorf("%d bytes, %v, %v", len(got), err, context.Cause(sent.Context()))
-	}
-	etcdtest.OK(t, answer.Body.Close())
+		request := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/", bytes.NewReader(content))
+		request.Header.Set("Range", "bytes=0-")
+		answer, err := transport.RoundTrip(request)
+		etcdtest.OK(t, err)
+		if got, err := io.ReadAll(answer.Body); err != nil || !bytes.Equal(got, content) || sent.Context().Err() != nil {
+			t.Errorf("%d bytes, %v, %v", len(got), err, context.Cause(sent.Context()))
+		}
+		etcdtest.OK(t, answer.Body.Close())
+	})
 }
 
 func TestListsThatDoNotEnd(t *testing.T) {
@@ -231,7 +234,6 @@ func TestListsThatDoNotEnd(t *testing.T) {
 		{"does not end after 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponse) }},
 		{"not a list of objects", func(int64) string { return "<html><body>Log in</body></html>" }},
 	} {
-		StallLimit = time.Minute
 		var requests atomic.Int64
 		p := served(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, c.answer(requests.Add(1))) })
 		if _, err := p.List(t.Context()); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -307,11 +309,10 @@ func TestArchivedAndLocked(t *testing.T) {
 
 // An upload in parts replaces the object as a whole or not at all, and leaves no parts.
 func TestSweepUploadInParts(t *testing.T) {
-	impatient(t)
-	StallLimit = 4 * time.Second // Eight parts are hashed at once, which takes a busy machine more than a second.
+	suite.Rules(t) // It hashes gigabytes.
 	s3test.Environment(t, "http://127.0.0.1:1")
 	old, content := []byte("old"), noise(partSize+1000)
-	s3test.Sweep{Objects: map[string][]byte{"a.db": old}, Parallel: 8, Run: func(ctx context.Context, t *testing.T, url string, store *s3test.Memory) error {
+	s3test.Sweep{Objects: map[string][]byte{"a.db": old}, Simulated: true, Run: func(ctx context.Context, t *testing.T, url string, store *s3test.Memory) error {
 		t.Helper()
 		err := at(t, "s3://etcd", config.ObjectStore{Endpoint: url}).Put(ctx, "a.db", bytes.NewReader(content), int64(len(content)))
 		want := content

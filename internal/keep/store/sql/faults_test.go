@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -160,13 +161,9 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 	first := time.Now().Truncate(interval).Add(-10 * time.Hour)
 	n := 0
 	keep := func(moments int) {
-		began := time.Now()
 		for range moments {
 			h.Point("east", labels, interval, pointOf(first.Add(time.Duration(n)*interval), map[cluster.ID]int64{1: 4096, 2: 4096, 3: 4096}))
 			n++
-		}
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("%d points took %v", moments, took)
 		}
 	}
 	admin, err := openPostgres(server.config(pg.Database))
@@ -214,6 +211,24 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 	if rows() != 1200 || h.Stats().Dropped["point"] != 0 {
 		t.Errorf("%d rows, want 1200; %d dropped", rows(), h.Stats().Dropped["point"])
 	}
+}
+
+// While nothing is written, keeping a point takes no time, even after the queue has filled.
+func TestPointsDoNotWaitForTheDatabase(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, err := New(settings(filepath.Join(t.TempDir(), "history.db"), nil), slog.New(slog.DiscardHandler))
+		ok(t, err)
+		defer func() { ok(t, h.Close()) }()
+		h.points.capacity = 1000
+
+		began := time.Now()
+		for at := began; h.Stats().Dropped["point"] == 0; at = at.Add(interval) {
+			h.Point("east", labels, interval, pointOf(at, map[cluster.ID]int64{1: 4096, 2: 4096, 3: 4096}))
+		}
+		if took := time.Since(began); took != 0 {
+			t.Errorf("the points have waited for %v", took)
+		}
+	})
 }
 
 // TestDatabaseIsReplaced: a database that was restored from an old backup, or is
