@@ -100,7 +100,14 @@ func observable(c check.Check) bool {
 func TestEveryEntryHasAnExample(t *testing.T) {
 	for _, c := range check.All() {
 		if observable(c) != slices.ContainsFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == c.ID }) {
-			t.Errorf("%s needs an example in checktest.Examples, unless only logs, rules or a host can show it", c.ID)
+			t.Errorf("%s needs an example in checktest.Examples, if and only if the exporter can find it", c.ID)
+		}
+
+		cases := hostCasesOf(c.ID)
+		finds := slices.ContainsFunc(cases, func(h hostCase) bool { return h.finds != "" })
+		misses := slices.ContainsFunc(cases, func(h hostCase) bool { return h.finds == "" })
+		if slices.Contains(c.Needs, check.Host) && (!finds || !misses) {
+			t.Errorf("%s needs a case that finds it and a near miss, in the tables of host_*_test.go", c.ID)
 		}
 	}
 }

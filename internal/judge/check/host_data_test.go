@@ -1,0 +1,125 @@
+package check_test
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+var dataCases = hostCases{
+	check.DataDiskMissing: {
+		{name: "not mounted", given: notMounted, finds: critical, says: "mount /var/lib"},
+		{name: "a script may mount it", given: all(notMounted, prepared), finds: critical, says: "may be kept from starting"},
+		{name: "mounted, and empty", given: neverStarted},
+	},
+	check.DataDirUnusable: {
+		{name: "a file", given: func(s *scene) { s.Data.Mode = 0o600 }, finds: critical, says: "is not a directory"},
+		{name: "etcd will create it", given: noData},
+		{name: "we cannot see it", given: func(s *scene) { s.Data.Mode, s.Data.Unchecked = 0, "permission denied" }},
+		{name: "a read-only volume", given: func(s *scene) { s.Data.ReadOnly = true }, finds: critical, says: "readOnly"},
+		{
+			name: "data without its log", given: all(file("wal-dir", missing), func(s *scene) { s.Data.HasLog = false }),
+			finds: critical, says: "has no log",
+		},
+		{name: "neither data nor log", given: all(file("wal-dir", missing), neverStarted)},
+	},
+	check.DiskError: {
+		{
+			name: "a read-only disk", given: func(s *scene) { s.Data.ReadOnlyDisk = true }, finds: critical,
+			says: "remount,rw /var",
+		},
+		{name: "only its volume is", given: func(s *scene) { s.Data.ReadOnly = true }, also: "critical data_dir_unusable"},
+	},
+	check.FileAccessDenied: {
+		{
+			name: "the data", given: dataOfRoot("/var/lib/etcd/member"), finds: critical,
+			says: "chown -R -H etcd:990 /var/lib/etcd/member",
+		},
+		{
+			name: "the data, with a log elsewhere", given: all(dataOfRoot("/wal"), func(s *scene) { s.Data.WALDir = "/wal" }),
+			finds: critical, says: "/var/lib/etcd/member /wal",
+		},
+		{name: "the way to the data", given: dataOfRoot("/var/lib/"), finds: critical, says: "may not reach"},
+		{
+			name: "the place for new data", given: all(noData, dataOfRoot("/var/lib")), finds: critical,
+			says: "install -d -m 700 -o etcd /var/lib/etcd",
+		},
+		{
+			name:  "a directory with other files",
+			given: all(dataOfRoot("/var/lib/etcd"), func(s *scene) { s.Data.HasMember = false }), finds: critical,
+			says: "Name the right one",
+		},
+	},
+	check.DataDirLocked: {
+		{name: "before its start", given: locked, finds: critical, says: "process 7"},
+		{
+			name: "it waits for the lock", given: all(running, locked, silent(timeout)), finds: critical,
+			says: "cannot serve its clients",
+		},
+		{name: "by its own process, which is hidden", given: all(answersUnseen, locked)},
+	},
+	check.DiskFull: {
+		{name: "no space", given: free(0), finds: critical, says: "cannot start"},
+		{name: "no inodes", given: func(s *scene) { s.Data.Disk.V.NoInodes = true }, finds: critical, says: "no inodes"},
+		{name: "too little for the first log", given: all(neverStarted, free(63_999_999)), finds: critical, says: "cannot start"},
+		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},
+		{name: "just enough", given: free(64_000_000)},
+		{name: "an unknown disk", given: func(s *scene) { s.Data.Disk = cluster.Opt[host.Disk]{} }},
+	},
+	check.DataOnWrongDisk: {
+		{name: "in memory", given: fileSystem("tmpfs"), finds: info, says: "a reboot loses"},
+		{name: "on the network", given: all(running, fileSystem("nfs4")), finds: info, says: "network file system"},
+		{name: "on a local disk", given: fileSystem("xfs")},
+	},
+	check.MemberRemoved: {
+		{name: "by its data", given: stored(func(d *host.Stored) { d.Removed = true }), finds: critical, says: "was removed"},
+		{name: "by the member list", given: answers(Stray, Well, Well), finds: critical},
+		{
+			name:  "the list is of another cluster",
+			given: all(answers(Stray, Well, Well), stored(func(d *host.Stored) { d.ClusterID = 0xc2 })),
+		},
+		{name: "only down", given: othersGoOn},
+	},
+	check.CorruptDatabase: {
+		{name: "damaged", given: damagedDatabase, finds: critical, says: "/var/lib/etcd/member/snap/db is damaged"},
+		{name: "the others have a quorum", given: all(damagedDatabase, othersGoOn), finds: critical, says: "member replace"},
+		{name: "read while a hidden process writes", given: all(damagedDatabase, answersUnseen)},
+	},
+	check.CorruptWAL: {
+		{name: "damaged", given: damagedLog, finds: critical, says: "a checksum is wrong"},
+		{name: "read while a hidden process writes", given: all(damagedLog, answersUnseen)},
+	},
+	check.MissingSnapshot: {
+		{name: "a gap", given: gap, finds: critical, says: "entries are missing"},
+		{name: "read while a hidden process writes", given: all(gap, answersUnseen)},
+	},
+	check.EtcdOlderThanData: {
+		{
+			name: "an earlier minor release", given: release("3.5.21"), finds: critical,
+			says: "version 3.6, but etcd.service starts etcd 3.5.21",
+		},
+		{name: "the first of the same", given: release("3.6.0")},
+		{name: "a later one", given: release("3.10.0")},
+		{name: "an unknown one", given: release("")},
+	},
+}
+
+var (
+	damagedDatabase = stored(func(d *host.Stored) { d.DatabaseDamage = "it is cut off" })
+	damagedLog      = stored(func(d *host.Stored) { d.LogDamage = "a checksum is wrong" })
+	gap             = stored(func(d *host.Stored) { d.Gap = "entries are missing" })
+)
+
+func stored(change func(*host.Stored)) hostChange { return func(s *scene) { change(&s.Data.Stored.V) } }
+func free(bytes int64) hostChange                 { return func(s *scene) { s.Data.Disk.V.Free = bytes } }
+func fileSystem(kind string) hostChange           { return func(s *scene) { s.Data.Disk.V.Type = kind } }
+func dataOfRoot(path string) hostChange           { return func(s *scene) { s.Data.Refused = refusal(path) } }
+
+func notMounted(s *scene) { s.Data.NotMounted = "/var/lib" }
+func locked(s *scene)     { s.Data.LockedBy = 7 }
+
+func noData(s *scene) {
+	neverStarted(s)
+	s.Data.Missing, s.Data.Mode = true, 0
+}
