@@ -10,10 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestMain lets tests start this binary as etcdctl, or as an etcd member.
+// TestMain lets tests start this binary as etcdctl, as an etcd member, or as an undelete that they kill.
 func TestMain(m *testing.M) {
 	etcdtest.Main()
 	RunAsEtcdctl()
+	runAsUndelete()
 	os.Exit(m.Run())
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -65,8 +66,8 @@ func walkUndelete(t *testing.T, o etcdtest.Options, rounds uint64) {
 	}
 
 	t.Logf("%v", seen)
-	// On a busy machine, each of a few kills may come after the process has finished.
-	if seen["keys"] == 0 || seen["left out"] == 0 || (seen["kills"]*seen["doubts"] == 0 && rounds > 20) {
+	// With some seeds, a few rounds have no doubt.
+	if seen["keys"] == 0 || seen["left out"] == 0 || seen["kills"] == 0 || (seen["doubts"] == 0 && rounds > 20) {
 		t.Errorf("the walk has missed cases: %v", seen)
 	}
 }
@@ -405,14 +406,14 @@ func (m *keyModel) killMidway(args []string) []string {
 	created := m.client.Watch(ctx, m.prefix, clientv3.WithPrefix(), clientv3.WithRev(m.revision()+1))
 
 	work := m.t.TempDir()
-	cmd := exec.Command(os.Args[0], "-test.run=^TestUndeleteProcess$")
-	cmd.Env = append(os.Environ(), "UNDELETE_ARGS="+strings.Join(slices.Concat([]string{m.endpoints, "undelete", "--work-dir=" + work}, args), "\n"))
+	cmd := exec.Command(os.Args[0], "-test.run=^$")
+	cmd.Env = append(os.Environ(), undeleteVariable+"="+strings.Join(slices.Concat([]string{m.endpoints, "undelete", "--work-dir=" + work}, args), "\n"))
 	var out strings.Builder
 	cmd.Stdout = &out
 	etcdtest.OK(m.t, etcdtest.StartCommand(cmd))
 	first := <-created
-	_ = cmd.Process.Kill() // It may have finished.
-	_ = cmd.Wait()
+	etcdtest.OK(m.t, cmd.Process.Kill())
+	_ = cmd.Wait() // It reports the kill.
 
 	if len(first.Events) == 0 {
 		m.t.Fatalf("%s: the process has created no key", args)
@@ -420,9 +421,10 @@ func (m *keyModel) killMidway(args []string) []string {
 	if left, err := os.ReadDir(work); err != nil || len(left) > 0 {
 		m.t.Errorf("the process has left %v behind: %v", left, err)
 	}
-	if len(m.stored(ops.OwnPrefix)) > 0 {
-		m.seen["kills"]++
+	if len(m.stored(ops.OwnPrefix)) == 0 {
+		m.t.Errorf("%s: the process did not hold the lock when it was killed:\n%s", args, &out)
 	}
+	m.seen["kills"]++
 
 	commands := printedCommands(m.t, out.String(), "after an interruption: ")
 	if len(commands) != 1 {
@@ -431,13 +433,25 @@ func (m *keyModel) killMidway(args []string) []string {
 	return commands[0]
 }
 
-// TestUndeleteProcess is the process that killMidway starts.
-func TestUndeleteProcess(t *testing.T) {
-	args := os.Getenv("UNDELETE_ARGS")
-	if args == "" {
-		t.Skip("only TestUndeleteAgainstModel runs it")
+// undeleteVariable has the arguments of the process that killMidway starts, one in each line.
+const undeleteVariable = "UNDELETE_ARGS"
+
+// runAsUndelete does not return in that process.
+func runAsUndelete() {
+	if args := os.Getenv(undeleteVariable); args != "" {
+		os.Exit(Run(context.Background(), strings.Split(args, "\n"), untilCreated{}, untilCreated{}))
 	}
-	if code := Run(t.Context(), strings.Split(args, "\n"), os.Stdout, os.Stdout); code != cli.ExitOK {
-		t.Fatalf("exit %d", code)
+}
+
+// untilCreated is a standard output that blocks at the first report of created keys. So the run cannot finish,
+// however late the kill comes.
+type untilCreated struct{}
+
+var createdKeys = regexp.MustCompile(`[1-9]\d* of \d+ keys? (created|\()`)
+
+func (untilCreated) Write(text []byte) (int, error) {
+	if createdKeys.Match(text) {
+		time.Sleep(time.Hour)
 	}
+	return os.Stdout.Write(text)
 }

@@ -48,6 +48,30 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 	m.expect(`script -qec "etcd-monitor explain" /dev/null`, 0, "reading the log of node-a", "quota-backend-byte")
 }
 
+// The other tests raise the thresholds of speed, so a false alarm would pass them.
+func TestAHealthyHostIsNotSlow(t *testing.T) {
+	suite.Alone(t)
+	m := usual(t, staticPod)
+	m.DefaultThresholds = true
+	m.set("heartbeat-interval", "")
+	m.set("election-timeout", "")
+	m.write()
+	m.comesUp()
+	m.expect("env", 0, "!ETCD_MONITOR_")
+
+	d := m.diagnose()
+	if len(d.Members) != 1 || d.Members[0].SlowestRead == 0 {
+		t.Errorf("no read was measured: %+v", d.Members)
+	}
+	aboutSpeed := func(f check.Finding) bool {
+		subject := f.ID.Check().Subject
+		return subject == check.Speed || subject == check.Causes
+	}
+	if d.Health != "healthy" || slices.ContainsFunc(d.Findings, aboutSpeed) {
+		t.Error(d)
+	}
+}
+
 func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -53,6 +53,9 @@ const Journal = "/var/log/journal.txt"
 
 // Machine is a host that ends with its test.
 type Machine struct {
+	// DefaultThresholds keeps those of speed from being raised. Only a test with suite.Alone may set it.
+	DefaultThresholds bool
+
 	t   testing.TB
 	pid string // of its first process
 }
@@ -96,7 +99,10 @@ func (m *Machine) Try(script string) (output string, code int) {
 	m.t.Helper()
 	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "bash", "-euc", script)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C"}
-	cmd.Env = append(cmd.Env, anySpeed...)
+	if !m.DefaultThresholds {
+		cmd.Env = append(cmd.Env, anySpeed...)
+	}
+
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		m.t.Fatal(err)

@@ -191,29 +191,40 @@ func (m *member) stop() {
 }
 
 // client is a command line with the certificates that a client got when the member worked.
-func (m *member) client() string {
+func (m *member) client(timeout time.Duration) string {
 	endpoint := "https://" + Address + ":2379"
 	if advertised := m.get("advertise-client-urls"); strings.HasPrefix(advertised, "http") && strings.Contains(advertised, Address) {
 		endpoint = advertised
 	}
-	return "etcd-monitor ctl --endpoints=" + endpoint + " --dial-timeout=1s --command-timeout=1s" +
+	return fmt.Sprintf("etcd-monitor ctl --endpoints=%s --dial-timeout=%s --command-timeout=%[2]s", endpoint, timeout) +
 		" --cacert=/run/private/pki/ca.crt --cert=/run/private/pki/healthcheck-client.crt --key=/run/private/pki/healthcheck-client.key "
 }
 
-// serves waits until a client is served, or the member has ended, or is ready and has failed the client three times.
+// serves waits until a client is served, or the member shows that it will serve none: it has ended, waits for the
+// lock of its database, or is ready and rejects the connection. A slow machine shows none of these.
 func (m *member) serves() bool {
-	failures := 0
-	for began := time.Now(); !m.ended() && failures < 3 && time.Since(began) < 30*time.Second; time.Sleep(50 * time.Millisecond) {
+	const deadline = 2 * time.Minute
+	timeout := time.Second // It begins short, because a client that is rejected retries for all of it.
+
+	for began := time.Now(); time.Since(began) < deadline; time.Sleep(50 * time.Millisecond) {
 		log, _ := os.ReadFile(m.Path(map[bool]string{true: podLogs + "/0.log", false: Journal}[m.layout == staticPod]))
 		last := string(log[max(strings.LastIndex(string(log), "starting an etcd server"), 0):])
-		if !strings.Contains(last, "ready to serve client requests") && time.Since(began) < 5*time.Second {
+		ready := strings.Contains(last, "ready to serve client requests")
+		switch {
+		case m.ended(), !ready && strings.Contains(last, "db file is flocked"):
+			return false
+		case !ready && time.Since(began) < 15*time.Second: // After that, it may be logging elsewhere.
 			continue
 		}
-		if _, code := m.Try(m.client() + "put key value"); code == 0 {
-			return true
+
+		out, code := m.Try(m.client(timeout) + "put key value")
+		if code == 0 || ready && strings.Contains(out, "latest balancer error") {
+			return code == 0
 		}
-		failures++
+		timeout = min(2*timeout, 16*time.Second)
 	}
+
+	m.t.Logf("etcd has neither served nor rejected a client for %s", deadline)
 	return false
 }
 
@@ -234,6 +245,9 @@ type diagnosis struct {
 	Cluster, Health string
 	Findings        []check.Finding
 	Host            struct{ Summary string }
+	Members         []struct {
+		SlowestRead float64 `json:"read_slowest_seconds"`
+	}
 }
 
 func (m *member) diagnose() diagnosis {

@@ -51,7 +51,7 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 		t.Fatal(d)
 	}
 	m.Run("rm -r " + dataDir + "/member")
-	m.Run(strings.Replace(m.client(), ":2379", ":3379", 1) + "--dial-timeout=20s member replace node-a node-a --peer-urls=https://" + Address + ":2380 --yes >/run/replace 2>&1 &")
+	m.Run(strings.Replace(m.client(time.Minute), ":2379", ":3379", 1) + "member replace node-a node-a --peer-urls=https://" + Address + ":2380 --yes >/run/replace 2>&1 &")
 	m.set("initial-cluster-state", "existing")
 	m.write()
 	m.joins()
@@ -106,7 +106,7 @@ func (m *member) joins() {
 	}()
 
 	etcdtest.Eventually(m.t, time.Minute, "it is added", func() bool {
-		list, _ := m.Try(strings.Replace(m.client(), ":2379", ":3379", 1) + "member list")
+		list, _ := m.Try(strings.Replace(m.client(10*time.Second), ":2379", ":3379", 1) + "member list")
 		return strings.Contains(list, "unstarted")
 	})
 	m.comesUp()

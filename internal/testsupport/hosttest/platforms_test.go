@@ -100,7 +100,7 @@ func TestRKE2(t *testing.T) {
 
 	// The container does not pass through the directories above its mounts.
 	m.launch("setpriv --reuid=etcd --regid=etcd --clear-groups etcd --config-file="+config, "2381")
-	etcdtest.Eventually(t, time.Minute, "it serves", func() bool { _, code := m.Try(m.client() + "get a"); return code == 0 })
+	etcdtest.Eventually(t, time.Minute, "it serves", func() bool { _, code := m.Try(m.client(10*time.Second) + "get a"); return code == 0 })
 	m.Run("chmod 700 " + dir + "/server/db")
 	m.expect(diagnose, 0, "(RKE2, ", "tls/etcd/client.crt", "!will not start")
 
