@@ -19,6 +19,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
+func TestMain(m *testing.M) {
+	// The first lookup creates global channels in package net, which must not belong to one
+	// simulated test.
+	_, _ = nameServer(nil).LookupHost(context.Background(), "etcd.invalid.")
+	os.Exit(m.Run())
+}
+
 func TestConfiguredEndpointsAreNotLookedFor(t *testing.T) {
 	if New(config.Cluster{Endpoints: []string{"http://a:1"}}) != nil {
 		t.Error("configured endpoints have a source")
@@ -166,25 +173,12 @@ func TestInterval(t *testing.T) {
 // records are SRV records by name: "target port", or an error code.
 type records map[string]any
 
-// nameServer answers from the records, over TCP because responses may be long.
-func nameServer(t *testing.T, all records) *net.Resolver {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // of a test
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go answer(conn, all)
-		}
-	}()
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "tcp", l.Addr().String())
+// nameServer answers from the records, over a stream in memory.
+func nameServer(all records) *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		go answer(server, all)
+		return client, nil
 	}}
 }
 
@@ -257,8 +251,9 @@ func TestDNS(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := New(config.Cluster{DNSSRV: "example.com.", TLS: config.TLS{Enabled: tt.tls}})
-			s.resolver = nameServer(t, tt.records)
-			r := s.resolve(t.Context())
+			s.resolver = nameServer(tt.records)
+			var r Result
+			synctest.Test(t, func(t *testing.T) { r = s.resolve(t.Context()) })
 			got := strings.Join(r.Endpoints, " ")
 			if r.Err != nil {
 				got = r.Err.Error()
@@ -274,4 +269,20 @@ func TestDNS(t *testing.T) {
 	if s := New(config.Cluster{DNSSRV: "example.com", DNSSRVName: "east"}); s.String() != "_etcd-client-ssl-east._tcp.example.com, _etcd-client-east._tcp.example.com" {
 		t.Errorf("the source with a name is %s", s)
 	}
+}
+
+func TestSilentNameServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s := New(config.Cluster{DNSSRV: "example.com."})
+		s.resolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			time.Sleep(5*time.Second - time.Since(began)) // This host's resolv.conf may have a shorter timeout.
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}}
+
+		if r := s.resolve(t.Context()); r.Err == nil || time.Since(began) != 5*time.Second {
+			t.Errorf("%v after %v, want an error after 5s", r.Err, time.Since(began))
+		}
+	})
 }

@@ -9,31 +9,29 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // All clusters share one limit for the handshakes that only look at certificates, and none is dropped.
 func TestRechecksAreSpread(t *testing.T) {
-	t.Parallel()
-	const clusters, members = 20, 3
-	var dialled atomic.Int64
-	handshakeLimiter := NewHandshakeLimiter()
-	began := time.Now()
-	for range clusters {
-		d, err := NewDialer(Options{
-			Cluster:    config.Cluster{DialTimeout: time.Minute},
-			Handshakes: handshakeLimiter,
-			Control: func(context.Context, string, string, syscall.RawConn) error {
-				if n, most := dialled.Add(1), handshakeLimiter.Burst()+int(time.Since(began).Seconds()*float64(handshakeLimiter.Limit()))+1; int(n) > most {
-					t.Errorf("%d handshakes after %v, want at most %d", n, time.Since(began), most)
-				}
-				return errors.New("counted")
-			},
-		})
-		etcdtest.OK(t, err)
-		defer d.Close()
-		d.RefreshCertificates(slices.Repeat([]Address{{URL: "https://127.0.0.1:1"}}, members))
-	}
-	etcdtest.Eventually(t, time.Minute, "a handshake with every member", func() bool { return dialled.Load() == clusters*members })
+	simulated.Run(t, func(t *testing.T) {
+		const clusters, members = 20, 3
+		var dialled atomic.Int64
+		o := Options{Handshakes: NewHandshakeLimiter(), Control: func(context.Context, string, string, syscall.RawConn) error {
+			dialled.Add(1)
+			return errors.New("counted")
+		}}
+		for range clusters {
+			dialerWith(t, o).RefreshCertificates(slices.Repeat([]Address{{URL: "https://127.0.0.1:1"}}, members))
+		}
+
+		// Fifty begin at once, and then twenty a second.
+		time.Sleep(time.Millisecond)
+		for want := int64(50); want <= clusters*members; want++ {
+			if got := dialled.Load(); got != want {
+				t.Fatalf("%d handshakes, want %d", got, want)
+			}
+			time.Sleep(time.Second / 20)
+		}
+	})
 }

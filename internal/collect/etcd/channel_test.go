@@ -17,18 +17,30 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // connTo returns a connection to that URL.
 func connTo(t *testing.T, url string) *Conn {
 	t.Helper()
-	d, err := NewDialer(Options{Cluster: config.Cluster{DialTimeout: 5 * time.Second}})
+	return connOf(t, dialerWith(t, Options{}), url)
+}
+
+// dialerWith returns a dialer for the network of the test, with the default timeouts.
+func dialerWith(t *testing.T, o Options) *Dialer {
+	t.Helper()
+	o.Cluster.DialTimeout, o.Cluster.Network = 5*time.Second, simulated.Network(t)
+	d, err := NewDialer(o)
 	etcdtest.OK(t, err)
 	t.Cleanup(d.Close)
+	return d
+}
+
+func connOf(t *testing.T, d *Dialer, url string) *Conn {
+	t.Helper()
 	c, err := d.Dial(Address{URL: url})
 	etcdtest.OK(t, err)
 	t.Cleanup(c.Close)
@@ -38,49 +50,54 @@ func connTo(t *testing.T, url string) *Conn {
 // If a connection breaks on which calls were made before, a read is made again on
 // a new one. A write is not: it may have been carried out.
 func TestOnlyReadsAreRepeated(t *testing.T) {
-	for _, test := range []struct {
-		name        string
-		call        func(context.Context, *Conn) error
-		connections int32
-	}{
-		{"a read", func(ctx context.Context, c *Conn) error {
-			_, err := c.Maintenance.Status(ctx, &pb.StatusRequest{})
-			return err
-		}, 2},
-		{"a write", func(ctx context.Context, c *Conn) error {
-			_, err := c.KV.Put(ctx, &pb.PutRequest{Key: []byte("a")})
-			return err
-		}, 1},
-	} {
-		const opening = 70 // bytes that a client sends before its first call
-		var connections atomic.Int32
-		c := connTo(t, fake.TCP(t, func(conn net.Conn) {
-			connections.Add(1)
-			_, _ = conn.Write(fake.Preface)
-			_, _ = io.ReadFull(conn, make([]byte, opening+20)) // and hangs up during the call
-		}))
-		<-c.channel.link().tried // the connection is older than the call
-		if err := test.call(t.Context(), c); status.Code(err) != codes.Unavailable {
-			t.Errorf("%s on a connection that breaks: %v", test.name, err)
+	simulated.Run(t, func(t *testing.T) {
+		for _, test := range []struct {
+			name        string
+			call        func(context.Context, *Conn) error
+			connections int32
+		}{
+			{"a read", func(ctx context.Context, c *Conn) error {
+				_, err := c.Maintenance.Status(ctx, &pb.StatusRequest{})
+				return err
+			}, 2},
+			{"a write", func(ctx context.Context, c *Conn) error {
+				_, err := c.KV.Put(ctx, &pb.PutRequest{Key: []byte("a")})
+				return err
+			}, 1},
+		} {
+			const opening = 70 // bytes that a client sends before its first call
+			var connections atomic.Int32
+			c := connTo(t, fake.TCP(t, func(conn net.Conn) {
+				connections.Add(1)
+				_, _ = conn.Write(fake.Preface)
+				_, _ = io.ReadFull(conn, make([]byte, opening+20)) // and hangs up during the call
+			}))
+			<-c.channel.link().tried // the connection is older than the call
+			if err := test.call(t.Context(), c); status.Code(err) != codes.Unavailable {
+				t.Errorf("%s on a connection that breaks: %v", test.name, err)
+			}
+			if n := connections.Load(); n != test.connections {
+				t.Errorf("%s used %d connections, want %d", test.name, n, test.connections)
+			}
 		}
-		if n := connections.Load(); n != test.connections {
-			t.Errorf("%s used %d connections, want %d", test.name, n, test.connections)
-		}
-	}
+	})
 }
 
 // A host may vanish while a call without a deadline is waiting, such as a
 // defragmentation.
 func TestCallsEndWithTheHost(t *testing.T) {
-	t.Parallel() // takes as long as a ping
-	c := connTo(t, fake.TCP(t, func(conn net.Conn) {
-		_, _ = conn.Write(fake.Preface)
-		_, _ = io.Copy(io.Discard, conn)
-	}))
-	_, err := c.Maintenance.Defragment(t.Context(), &pb.DefragmentRequest{})
-	if status.Code(err) != codes.Unavailable {
-		t.Errorf("the call ended with %v", err)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		c := connTo(t, fake.TCP(t, func(conn net.Conn) {
+			_, _ = conn.Write(fake.Preface)
+			_, _ = io.Copy(io.Discard, conn)
+		}))
+		began := time.Now()
+		_, err := c.Maintenance.Defragment(t.Context(), &pb.DefragmentRequest{})
+		want := simulated.RoundTrip*3/2 + 15*time.Second // after the server's last byte
+		if took := time.Since(began); status.Code(err) != codes.Unavailable || took != want {
+			t.Errorf("the call ended with %v after %v, want %v", err, took, want)
+		}
+	})
 }
 
 // Streams carry messages both ways, end with the caller, and report errors.
@@ -131,26 +148,28 @@ func TestStreams(t *testing.T) {
 // Callers decide by the code of an error whether to repeat a transaction, and
 // etcd's client does not keep it where they look.
 func TestTransactionErrorsKeepTheirCode(t *testing.T) {
-	for _, test := range []struct {
-		code codes.Code
-		text string
-	}{
-		{codes.Unavailable, "etcdserver: request timed out"},
-		{codes.Unavailable, "etcdserver: no leader"},
-		{codes.PermissionDenied, "etcdserver: permission denied"},
-		{codes.Unknown, "raft proposal dropped"},
-	} {
-		c := connTo(t, fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Type", contentType)
-			w.Header().Set("Grpc-Status", strconv.Itoa(int(test.code)))
-			w.Header().Set("Grpc-Message", test.text)
-		}))
-		err := c.Call(t.Context(), func(ctx context.Context) error {
-			_, err := c.Txn(ctx).Then(clientv3.OpDelete("a")).Commit()
-			return err
-		})
-		if s := status.Convert(err); s.Code() != test.code || s.Message() != test.text {
-			t.Errorf("%s with code %v gives %v with code %v", test.text, test.code, err, s.Code())
+	simulated.Run(t, func(t *testing.T) {
+		for _, test := range []struct {
+			code codes.Code
+			text string
+		}{
+			{codes.Unavailable, "etcdserver: request timed out"},
+			{codes.Unavailable, "etcdserver: no leader"},
+			{codes.PermissionDenied, "etcdserver: permission denied"},
+			{codes.Unknown, "raft proposal dropped"},
+		} {
+			c := connTo(t, fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", contentType)
+				w.Header().Set("Grpc-Status", strconv.Itoa(int(test.code)))
+				w.Header().Set("Grpc-Message", test.text)
+			}))
+			err := c.Call(t.Context(), func(ctx context.Context) error {
+				_, err := c.Txn(ctx).Then(clientv3.OpDelete("a")).Commit()
+				return err
+			})
+			if s := status.Convert(err); s.Code() != test.code || s.Message() != test.text {
+				t.Errorf("%s with code %v gives %v with code %v", test.text, test.code, err, s.Code())
+			}
 		}
-	}
+	})
 }

@@ -5,11 +5,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestDialHost: localhost leads to a program that listens only on ::1, as etcd does on hosts
 // with IPv6 only.
 func TestDialHost(t *testing.T) {
+	suite.Integration(t) // It needs IPv6 and the hosts file.
 	t.Parallel()
 	l, err := net.Listen("tcp6", "[::1]:0")
 	if err != nil {
@@ -19,12 +22,12 @@ func TestDialHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	only4 := net.Dialer{Timeout: 10 * time.Second}
+	only4 := net.Dialer{Timeout: time.Minute}
 	// The network tcp4 is for a hosts file that has only 127.0.0.1: the name leads nowhere else.
 	if _, err := only4.DialContext(t.Context(), "tcp4", "localhost:"+port); err == nil {
 		t.Skip("another program has the same port on 127.0.0.1")
 	}
-	conn, err := DialHost(t.Context(), &only4, "tcp", "localhost:"+port)
+	conn, err := DialHost(t.Context(), nil, &only4, "tcp", "localhost:"+port)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +44,7 @@ func TestDialHost(t *testing.T) {
 		}
 	}
 	_ = l.Close()
-	if conn, err := DialHost(t.Context(), &only4, "tcp", "localhost:"+port); err == nil {
+	if conn, err := DialHost(t.Context(), nil, &only4, "tcp", "localhost:"+port); err == nil {
 		_ = conn.Close()
 		t.Error("connected although nothing listens any more")
 	}

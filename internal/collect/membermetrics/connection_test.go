@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -19,13 +20,13 @@ import (
 // whether they came over that.
 func over(t *testing.T, url string, member cluster.ID, files config.TLS) (m Metrics, shared bool) {
 	t.Helper()
-	d, err := etcd.NewDialer(etcd.Options{Cluster: config.Cluster{TLS: files, DialTimeout: 5 * time.Second}})
+	d, err := etcd.NewDialer(etcd.Options{Cluster: config.Cluster{TLS: files, DialTimeout: time.Minute, Network: simulated.Network(t)}})
 	etcdtest.OK(t, err)
 	t.Cleanup(d.Close)
 	conn, err := d.Dial(etcd.Address{URL: url})
 	etcdtest.OK(t, err)
 	t.Cleanup(conn.Close)
-	r := New(Options{})
+	r := New(Options{Network: simulated.Network(t)})
 	t.Cleanup(r.Close)
 	own := &tls.Config{MinVersion: tls.VersionTLS12} // trusts nobody here: a connection of its own fails
 	if files.InsecureSkipVerify {
@@ -59,17 +60,27 @@ func TestOneConnection(t *testing.T) {
 
 // TestMetricsApart: a proxy that knows only gRPC over HTTP/2 may still lead to the metrics over HTTP/1.
 func TestMetricsApart(t *testing.T) {
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.ProtoMajor == 2 {
-			http.NotFound(w, r)
-			return
+	simulated.Run(t, func(t *testing.T) {
+		s := unstartedServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.ProtoMajor == 2 {
+				http.NotFound(w, r)
+				return
+			}
+			_, _ = io.WriteString(w, "process_open_fds 7\n")
+		}))
+		s.EnableHTTP2 = true
+		s.StartTLS()
+		t.Cleanup(s.Close)
+		if m, shared := over(t, s.URL, 7, config.TLS{InsecureSkipVerify: true}); m.Failure != nil || m.Digest.At.IsZero() || shared {
+			t.Errorf("%+v, %+v, over the connection for gRPC: %t", m.Digest.At, m.Failure, shared)
 		}
-		_, _ = io.WriteString(w, "process_open_fds 7\n")
-	}))
-	s.EnableHTTP2 = true
-	s.StartTLS()
-	t.Cleanup(s.Close)
-	if m, shared := over(t, s.URL, 7, config.TLS{InsecureSkipVerify: true}); m.Failure != nil || m.Digest.At.IsZero() || shared {
-		t.Errorf("%+v, %+v, over the connection for gRPC: %t", m.Digest.At, m.Failure, shared)
-	}
+	})
+}
+
+// unstartedServer is httptest.NewUnstartedServer on the network of the test.
+func unstartedServer(t *testing.T, h http.Handler) *httptest.Server {
+	t.Helper()
+	l, err := simulated.Listen(t, "127.0.0.1:0")
+	etcdtest.OK(t, err)
+	return &httptest.Server{Listener: l, Config: &http.Server{Handler: h, ReadHeaderTimeout: time.Minute}}
 }

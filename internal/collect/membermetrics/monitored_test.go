@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestMain(m *testing.M) {
@@ -28,13 +29,14 @@ type monitored struct {
 func monitor(t testing.TB, endpoints []string, alter ...func(*config.Cluster)) *monitored {
 	t.Helper()
 	c := config.Cluster{Name: "test", Endpoints: endpoints, DialTimeout: 5 * time.Second, DiscoverMembers: true}
+	c.Network = simulated.Network(t)
 	for _, f := range alter {
 		f(&c)
 	}
 	client, err := observe.New(observe.Options{Cluster: c})
 	etcdtest.OK(t, err)
 	t.Cleanup(client.Close)
-	r := New(Options{Cluster: c.Name, DialTimeout: c.DialTimeout})
+	r := New(Options{Cluster: c.Name, DialTimeout: c.DialTimeout, Network: c.Network})
 	t.Cleanup(r.Close)
 	return &monitored{Reader: r, client: client, config: c}
 }

@@ -5,9 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -36,7 +35,7 @@ func TestDigestOfRealMembers(t *testing.T) {
 	} {
 		c := monitor(t, e.Endpoints(), alter)
 		c.observe(t)
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		c.Refresh(ctx, time.Second, make(chan struct{}, 8))
 		cancel()
 		seen := map[cluster.ID]bool{}
@@ -59,113 +58,120 @@ func TestDigestOfRealMembers(t *testing.T) {
 // Several URLs on one host can be the places where different releases of a distribution
 // serve metrics: if one works, the others are no failure.
 func TestMetricsURLsOfOneHost(t *testing.T) {
-	t.Parallel()
-	works := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, example) })
-	missing := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) })
-	for _, tt := range []struct {
-		urls   []string
-		member cluster.ID
-	}{{[]string{missing, works}, 0x8e9e05c52164694d}, {[]string{missing}, 0}} {
-		r := New(Options{})
-		t.Cleanup(r.Close)
-		var targets []Target
-		for _, u := range tt.urls {
-			targets = append(targets, Target{URL: u})
+	simulated.Run(t, func(t *testing.T) {
+		works := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, example) })
+		missing := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) })
+		for _, tt := range []struct {
+			urls   []string
+			member cluster.ID
+		}{{[]string{missing, works}, 0x8e9e05c52164694d}, {[]string{missing}, 0}} {
+			r := New(Options{Network: simulated.Network(t)})
+			t.Cleanup(r.Close)
+			var targets []Target
+			for _, u := range tt.urls {
+				targets = append(targets, Target{URL: u})
+			}
+			r.Follow(targets, nil)
+			r.Refresh(t.Context(), 0, make(chan struct{}, 2))
+			if got := r.Members(); len(got) != 1 || got[0].Member != tt.member || (got[0].Failure == nil) != (tt.member != 0) {
+				t.Errorf("%d URLs: %+v", len(tt.urls), got)
+			}
 		}
-		r.Follow(targets, nil)
-		r.Refresh(t.Context(), 0, make(chan struct{}, 2))
-		if got := r.Members(); len(got) != 1 || got[0].Member != tt.member || (got[0].Failure == nil) != (tt.member != 0) {
-			t.Errorf("%d URLs: %+v", len(tt.urls), got)
-		}
-	}
+	})
 }
 
 // The metrics of a member that replaced another one are its own, as soon as the old one is
 // removed.
 func TestDigestOfReplacedMember(t *testing.T) {
-	var serves atomic.Value
-	base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, strings.ReplaceAll(example, "8e9e05c52164694d", serves.Load().(string)))
+	simulated.Run(t, func(t *testing.T) {
+		var serves atomic.Value
+		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, strings.ReplaceAll(example, "8e9e05c52164694d", serves.Load().(string)))
+		})
+		f := fake.New(t, 2)
+		c := monitor(t, f.Endpoints()[:1], func(c *config.Cluster) { c.MetricsURLs = []string{base} })
+		refreshed := func() Metrics {
+			c.observe(t)
+			c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+			return c.Members()[0]
+		}
+		serves.Store("a001")
+		if d := refreshed(); d.Member != 0xa001 || d.Failure != nil {
+			t.Fatalf("the member's digest is %+v", d)
+		}
+		serves.Store("a00f")
+		if d := refreshed(); d.Member != 0xa001 || d.Failure == nil || d.Failure.Reason != cluster.ReasonWrongMember {
+			t.Errorf("metrics of an unknown member: %+v", d)
+		}
+		f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members[1].ID = 0xa00f }})
+		if d := refreshed(); d.Member != 0xa00f || d.Failure != nil {
+			t.Errorf("the digest of the new member is %+v", d)
+		}
 	})
-	f := fake.New(t, 2)
-	c := monitor(t, f.Endpoints()[:1], func(c *config.Cluster) { c.MetricsURLs = []string{base} })
-	refreshed := func() Metrics {
-		c.observe(t)
-		c.Refresh(t.Context(), 0, make(chan struct{}, 1))
-		return c.Members()[0]
-	}
-	serves.Store("a001")
-	if d := refreshed(); d.Member != 0xa001 || d.Failure != nil {
-		t.Fatalf("the member's digest is %+v", d)
-	}
-	serves.Store("a00f")
-	if d := refreshed(); d.Member != 0xa001 || d.Failure == nil || d.Failure.Reason != cluster.ReasonWrongMember {
-		t.Errorf("metrics of an unknown member: %+v", d)
-	}
-	f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members[1].ID = 0xa00f }})
-	if d := refreshed(); d.Member != 0xa00f || d.Failure != nil {
-		t.Errorf("the digest of the new member is %+v", d)
-	}
 }
 
 // Two URLs that lead to the same member are read one after the other. Only the newer digest
 // counts: if either could be returned, counters would seem to go backwards, which Prometheus
 // takes for a restart.
 func TestOneDigestPerMember(t *testing.T) {
-	var reads atomic.Int64
-	base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = fmt.Fprintf(w, "%setcd_server_slow_apply_total %d\n", example, reads.Add(1))
-	})
-	f := fake.New(t, 1)
-	c := monitor(t, f.Endpoints(), func(c *config.Cluster) {
-		c.MetricsURLs = []string{base, strings.Replace(base, "127.0.0.1", "localhost", 1)}
-	})
-	c.observe(t)
-	c.Refresh(t.Context(), 0, make(chan struct{}, 1))
-	for range 20 { // the order of a map is random
-		if m := c.Members(); len(m) != 1 || valueOf(m[0].Digest, "slow_applies_total") != 2 {
-			t.Fatalf("%d digests, the first with %v slow applies, want one with 2", len(m), valueOf(m[0].Digest, "slow_applies_total"))
+	simulated.Run(t, func(t *testing.T) {
+		var reads atomic.Int64
+		base := fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = fmt.Fprintf(w, "%setcd_server_slow_apply_total %d\n", example, reads.Add(1))
+		})
+		f := fake.New(t, 1)
+		c := monitor(t, f.Endpoints(), func(c *config.Cluster) {
+			c.MetricsURLs = []string{base, strings.Replace(base, "127.0.0.1", "localhost", 1)}
+		})
+		c.observe(t)
+		c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+		for range 20 { // the order of a map is random
+			if m := c.Members(); len(m) != 1 || valueOf(m[0].Digest, "slow_applies_total") != 2 {
+				t.Fatalf("%d digests, the first with %v slow applies, want one with 2", len(m), valueOf(m[0].Digest, "slow_applies_total"))
+			}
 		}
-	}
+	})
 }
 
 // Metrics URLs do not identify the member. A request for the metrics of one member
 // identifies it first, and does not wait for a URL that does not respond.
 func TestMetricsURLsWithoutDigests(t *testing.T) {
-	f := fake.New(t, 3)
-	f.Expose(example + quotaMetric + " 1e+09\n")
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Version = "3.5.30" }})
-	}
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts nothing
-	etcdtest.OK(t, err)
-	defer silent.Close()
-	urls := append(f.Endpoints(), "http://"+silent.Addr().String())
-	c := monitor(t, f.Endpoints(), func(c *config.Cluster) { c.MetricsURLs = urls })
-	c.observe(t)
-	ctx, cancel := context.WithTimeout(t.Context(), readTimeout-time.Second)
-	defer cancel()
-	for _, s := range f.Servers() {
-		body, err := c.Open(ctx, cluster.ID(s.ID))
-		etcdtest.OK(t, err)
-		text, err := io.ReadAll(body)
-		etcdtest.OK(t, err)
-		etcdtest.OK(t, body.Close())
-		if own := fmt.Sprintf("{server_id=%q}", cluster.ID(s.ID)); !strings.Contains(string(text), own) {
-			t.Errorf("%s: the exposition is not its own: %.200s", s.Name, text)
-		}
-	}
-
-	c = monitor(t, f.Endpoints(), func(c *config.Cluster) { c.MetricsURLs = urls })
-	c.observe(t)
-	etcdtest.Eventually(t, 10*time.Second, "the quota of every member is known", func() bool {
-		c.refreshQuotas(t.Context())
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		f.Expose(example + quotaMetric + " 1e+09\n")
 		for _, s := range f.Servers() {
-			if q := c.Quota(cluster.ID(s.ID)); !q.OK || q.V != 1e9 {
-				return false
+			s.Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Version = "3.5.30" }})
+		}
+		silent, err := simulated.Listen(t, "127.0.0.1:0") // accepts nothing
+		etcdtest.OK(t, err)
+		defer silent.Close()
+		urls := append(f.Endpoints(), "http://"+silent.Addr().String())
+		c := monitor(t, f.Endpoints(), func(c *config.Cluster) { c.MetricsURLs = urls })
+		c.observe(t)
+		ctx, cancel := context.WithTimeout(t.Context(), readTimeout-time.Second)
+		defer cancel()
+		for _, s := range f.Servers() {
+			body, err := c.Open(ctx, cluster.ID(s.ID))
+			etcdtest.OK(t, err)
+			text, err := io.ReadAll(body)
+			etcdtest.OK(t, err)
+			etcdtest.OK(t, body.Close())
+			if own := fmt.Sprintf("{server_id=%q}", cluster.ID(s.ID)); !strings.Contains(string(text), own) {
+				t.Errorf("%s: the exposition is not its own: %.200s", s.Name, text)
 			}
 		}
-		return true
+
+		c = monitor(t, f.Endpoints(), func(c *config.Cluster) { c.MetricsURLs = urls })
+		c.observe(t)
+		etcdtest.Eventually(t, 10*time.Second, "the quota of every member is known", func() bool {
+			c.refreshQuotas(t.Context())
+			for _, s := range f.Servers() {
+				if q := c.Quota(cluster.ID(s.ID)); !q.OK || q.V != 1e9 {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }
 
@@ -240,45 +246,47 @@ func metricsBases(e *etcdtest.Cluster) []string {
 // A renewed certificate of a metrics URL is noticed, although the connection for the metrics
 // is still the first one.
 func TestRenewedCertificateOfMetricsURL(t *testing.T) {
-	ca, err := etcdtest.NewCA(t.TempDir(), "metrics")
-	etcdtest.OK(t, err)
-	var shown atomic.Pointer[tls.Certificate]
-	renew := func(end time.Time) {
-		pair, err := ca.Issue(etcdtest.Cert{Name: "metrics", Hosts: []string{"127.0.0.1"}, NotAfter: end})
+	simulated.Run(t, func(t *testing.T) {
+		ca, err := etcdtest.NewCA(t.TempDir(), "metrics")
 		etcdtest.OK(t, err)
-		cert, err := tls.LoadX509KeyPair(pair.CertFile, pair.KeyFile)
-		etcdtest.OK(t, err)
-		shown.Store(&cert)
-	}
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, example)
-	}))
-	s.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return &tls.Config{Certificates: []tls.Certificate{*shown.Load()}}, nil
-	}}
-	soon := time.Now().Add(time.Hour).Truncate(time.Second)
-	renew(soon)
-	s.StartTLS()
-	defer s.Close()
+		var shown atomic.Pointer[tls.Certificate]
+		renew := func(end time.Time) {
+			pair, err := ca.Issue(etcdtest.Cert{Name: "metrics", Hosts: []string{"127.0.0.1"}, NotAfter: end})
+			etcdtest.OK(t, err)
+			cert, err := tls.LoadX509KeyPair(pair.CertFile, pair.KeyFile)
+			etcdtest.OK(t, err)
+			shown.Store(&cert)
+		}
+		s := unstartedServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, example)
+		}))
+		s.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			return &tls.Config{Certificates: []tls.Certificate{*shown.Load()}}, nil
+		}}
+		soon := time.Now().Add(time.Hour).Truncate(time.Second)
+		renew(soon)
+		s.StartTLS()
+		defer s.Close()
 
-	c := monitor(t, fake.New(t, 1).Endpoints(), func(c *config.Cluster) {
-		c.TLS, c.MetricsURLs = config.TLS{CAFile: ca.File}, []string{s.URL}
-	})
-	c.observe(t)
-	ends := func(at time.Time) bool {
-		return slices.ContainsFunc(c.client.Certificates(), func(got cluster.Certificate) bool {
-			return got.Endpoint == s.URL && got.Kind == "server" && got.NotAfter.Equal(at)
+		c := monitor(t, fake.New(t, 1).Endpoints(), func(c *config.Cluster) {
+			c.TLS, c.MetricsURLs = config.TLS{CAFile: ca.File}, []string{s.URL}
 		})
-	}
-	c.Refresh(t.Context(), 0, make(chan struct{}, 1))
-	if !ends(soon) {
-		t.Fatalf("the first certificate is missing: %+v", c.client.Certificates())
-	}
-	later := soon.Add(time.Hour)
-	renew(later)
-	c.client.RefreshCertificates()
-	etcdtest.Eventually(t, 5*time.Second, "the renewed certificate is shown", func() bool {
+		c.observe(t)
+		ends := func(at time.Time) bool {
+			return slices.ContainsFunc(c.client.Certificates(), func(got cluster.Certificate) bool {
+				return got.Endpoint == s.URL && got.Kind == "server" && got.NotAfter.Equal(at)
+			})
+		}
 		c.Refresh(t.Context(), 0, make(chan struct{}, 1))
-		return ends(later)
+		if !ends(soon) {
+			t.Fatalf("the first certificate is missing: %+v", c.client.Certificates())
+		}
+		later := soon.Add(time.Hour)
+		renew(later)
+		c.client.RefreshCertificates()
+		etcdtest.Eventually(t, 5*time.Second, "the renewed certificate is shown", func() bool {
+			c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+			return ends(later)
+		})
 	})
 }

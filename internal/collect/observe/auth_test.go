@@ -143,7 +143,7 @@ func changedPassword(t *testing.T, e *etcdtest.Cluster) {
 	_, err = root.UserChangePassword(t.Context(), "rotated", password+"2")
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, os.WriteFile(file, []byte(password+"2"), 0o600))
-	etcdtest.Eventually(t, 20*time.Second, "logged in with the new password", func() bool {
+	etcdtest.Eventually(t, startsWithin, "logged in with the new password", func() bool {
 		v := judge(t, c)
 		wantNoSecrets(t, v)
 		return healthy(v, 3)
@@ -163,7 +163,7 @@ func keptToken(t *testing.T, e *etcdtest.Cluster) {
 	}
 	etcdtest.OK(t, e.Member(0).Stop(t.Context())) // tokens live in memory
 	etcdtest.OK(t, e.Member(0).Restart(t.Context()))
-	etcdtest.Eventually(t, 20*time.Second, "logged in again", func() bool { return healthy(judge(t, c), 3) })
+	etcdtest.Eventually(t, startsWithin, "logged in again", func() bool { return healthy(judge(t, c), 3) })
 	if n := logins(c); n != 4 {
 		t.Errorf("%d logins after one member was restarted", n)
 	}
@@ -223,7 +223,7 @@ func TestCommonName(t *testing.T) {
 		if v.HasQuorum != cluster.Known(true) || v.Voters != cluster.Known(3) || v.VotersUp.OK {
 			t.Errorf("want three voters in an unknown state: %s", summary(v))
 		}
-		etcdtest.OK(t, trap.(*net.TCPListener).SetDeadline(time.Now().Add(10*time.Second)))
+		etcdtest.OK(t, trap.(*net.TCPListener).SetDeadline(time.Now().Add(startsWithin)))
 		conn, err := trap.Accept()
 		etcdtest.OK(t, err)
 		defer conn.Close()
@@ -253,10 +253,10 @@ func TestLearnerWithPassword(t *testing.T) {
 		v := judge(t, c)
 		return v.Learners == cluster.Known(1) && len(v.Failed) == 0
 	}
-	etcdtest.Eventually(t, 20*time.Second, "an answer from every member", answers)
+	etcdtest.Eventually(t, startsWithin, "an answer from every member", answers)
 	members := e.Members()
 	learner := members[len(members)-1]
 	etcdtest.OK(t, learner.Stop(t.Context()))
 	etcdtest.OK(t, learner.Restart(t.Context()))
-	etcdtest.Eventually(t, 30*time.Second, "an answer after the restart", answers)
+	etcdtest.Eventually(t, startsWithin, "an answer after the restart", answers)
 }

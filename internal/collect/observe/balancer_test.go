@@ -3,7 +3,6 @@ package observe
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -47,7 +46,7 @@ func TestGateway(t *testing.T) {
 		gone := behind(t, e, c)
 		name := e.Member(gone).Name()
 		etcdtest.OK(t, e.Member(gone).Kill())
-		etcdtest.Eventually(t, 20*time.Second, "a quorum again", func() bool { return judge(t, c).VotersConfirmed.V == 2 })
+		etcdtest.Eventually(t, startsWithin, "a quorum again", func() bool { return judge(t, c).VotersConfirmed.V == 2 })
 		v := judge(t, c)
 		expect{
 			"quorum": true, "voters": 3, "voters_up": 2, "voters_confirmed": 2, "tolerance": 0, "members": 3,
@@ -57,7 +56,7 @@ func TestGateway(t *testing.T) {
 			t.Errorf("turn %d: members are %v", turn, got)
 		}
 
-		etcdtest.Eventually(t, 20*time.Second, "a member answers through the gateway", func() bool {
+		etcdtest.Eventually(t, startsWithin, "a member answers through the gateway", func() bool {
 			v = judge(t, blind)
 			return v.HasQuorum.OK && v.Voters.OK
 		})
@@ -130,7 +129,7 @@ func TestGRPCProxy(t *testing.T) {
 	_, a, b := leaderOf(t, e)
 	etcdtest.OK(t, e.Member(a).Kill())
 	etcdtest.OK(t, e.Member(b).Kill())
-	etcdtest.Eventually(t, 20*time.Second, "the proxy finds the survivor", func() bool {
+	etcdtest.Eventually(t, startsWithin, "the proxy finds the survivor", func() bool {
 		v := judge(t, c)
 		expect{"quorum": nil, "leader": nil, "voters": nil, "members": 0}.check(t, "two killed behind the proxy", v)
 		return v.QuorumUnknown == cluster.UnknownProxy && v.Up

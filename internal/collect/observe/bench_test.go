@@ -131,3 +131,11 @@ func probeOnce(b *testing.B, c *Observer) {
 		b.Errorf("%d linearizable samples, %d failures", n, failed)
 	}
 }
+
+func median(d []time.Duration) time.Duration {
+	if len(d) == 0 {
+		return 0
+	}
+	slices.Sort(d)
+	return d[len(d)/2]
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -48,14 +49,14 @@ func TestDiscovery(t *testing.T) {
 
 	gone := e.Member(1)
 	etcdtest.OK(t, e.RemoveMember(t.Context(), 1))
-	etcdtest.Eventually(t, 10*time.Second, "the member is forgotten", func() bool {
+	etcdtest.Eventually(t, startsWithin, "the member is forgotten", func() bool {
 		v = judge(t, c)
 		return v.Voters == cluster.Known(3) && len(learned(c)) == 2
 	})
 	if slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.ID == cluster.ID(gone.ID()) && m.Listed }) {
 		t.Errorf("the removed member is still listed: %s", summary(v))
 	}
-	etcdtest.Eventually(t, 10*time.Second, "its connection is closed", func() bool {
+	etcdtest.Eventually(t, startsWithin, "its connection is closed", func() bool {
 		return !found[cluster.ID(gone.ID())].Connected()
 	})
 }
@@ -64,53 +65,56 @@ func TestDiscovery(t *testing.T) {
 // Then the state of the member is unknown, no other member is mistaken for it,
 // and later rounds do not wait for it.
 func TestAdvertisedAddress(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
-	c := newObserver(t, e.Endpoints()[:1])
-	wantHealthy(t, c, 3)
-	wrong := e.Member(1)
-	for _, test := range []struct {
-		advertised string
-		want       cluster.Reason // "" if there is nothing to dial
-	}{
-		{deadEndpoint(t), cluster.ReasonRefused},
-		{"http://" + silent(t).Addr().String(), cluster.ReasonTimeout},
-		{fakeMember(t), cluster.ReasonWrongMember},
-		{e.Endpoints()[2], cluster.ReasonWrongMember},
-		{e.Endpoints()[0], cluster.ReasonWrongMember},
-		{"http://169.254.169.254:2379", ""},
-		{"unix://m1.sock:1", ""},
-		{"http://name:secret@127.0.0.1:2379", ""},
-	} {
-		advertise(t, e, wrong, test.advertised)
-		judge(t, c) // learns the new address, and drops the previous one at the end
-		judge(t, c) // asks there, only this once
-		for range 2 {
-			v := judge(t, c)
-			expect{
-				"quorum": true, "voters": 3, "voters_up": nil, "voters_confirmed": nil, "tolerance": nil, "members": 3,
-				"up m1": nil, "confirmed m1": nil, "configured m1": false, "up m0": true, "up m2": true,
-			}.check(t, test.advertised, v)
-			if test.want == "" && len(v.Failed) != 0 ||
-				test.want != "" && (len(v.Failed) != 1 || v.Failed[0].Failure.Reason != test.want) {
-				t.Errorf("%s: failures %+v", test.advertised, v.Failed)
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 3)
+		c := newObserver(t, f.Endpoints()[:1])
+		wantHealthy(t, c, 3)
+		wrong := f.Server(1)
+		for _, test := range []struct {
+			advertised string
+			want       cluster.Reason // "" if there is nothing to dial
+		}{
+			{deadEndpoint(t), cluster.ReasonRefused},
+			{"http://" + silent(t).Addr().String(), cluster.ReasonTimeout},
+			{fakeMember(t), cluster.ReasonWrongMember},
+			{f.Endpoints()[2], cluster.ReasonWrongMember},
+			{f.Endpoints()[0], cluster.ReasonWrongMember},
+			{"http://169.254.169.254:2379", ""},
+			{"unix://m1.sock:1", ""},
+			{"http://name:secret@127.0.0.1:2379", ""},
+		} {
+			advertiseFake(f, map[int]string{1: test.advertised})
+			judge(t, c) // learns the new address, and drops the previous one at the end
+			judge(t, c) // asks there, only this once
+			for range 2 {
+				v := judge(t, c)
+				expect{
+					"quorum": true, "voters": 3, "voters_up": nil, "voters_confirmed": nil, "tolerance": nil, "members": 3,
+					"up m1": nil, "confirmed m1": nil, "configured m1": false, "up m0": true, "up m2": true,
+				}.check(t, test.advertised, v)
+				if v.Took != trip {
+					t.Errorf("%s: the round took %v", test.advertised, v.Took)
+				}
+				if test.want == "" && len(v.Failed) != 0 ||
+					test.want != "" && (len(v.Failed) != 1 || v.Failed[0].Failure.Reason != test.want) {
+					t.Errorf("%s: failures %+v", test.advertised, v.Failed)
+				}
+			}
+			if n := asked(c); n != 2 {
+				t.Errorf("%s: a round queries %d endpoints, want the two that lead to members", test.advertised, n)
+			}
+			if own := learned(c)[cluster.ID(wrong.ID)]; (own != nil) != (test.want != "") {
+				t.Errorf("%s: its endpoint is %+v", test.advertised, own)
 			}
 		}
-		if n := asked(c); n != 2 {
-			t.Errorf("%s: a round queries %d endpoints, want the two that lead to members", test.advertised, n)
+		advertiseFake(f, nil)
+		etcdtest.Eventually(t, 10*time.Second, "the member is found", func() bool { return healthy(judge(t, c), 3) })
+		// Once it was found, it counts as down when it stops.
+		wrong.Kill()
+		for range 2 {
+			expect{"voters_up": 2, "tolerance": 0, "up m1": false}.check(t, "killed", judge(t, c))
 		}
-		if own := learned(c)[cluster.ID(wrong.ID())]; (own != nil) != (test.want != "") {
-			t.Errorf("%s: its endpoint is %+v", test.advertised, own)
-		}
-	}
-	advertise(t, e, wrong, wrong.ClientURL())
-	etcdtest.Eventually(t, 10*time.Second, "the member is found", func() bool { return healthy(judge(t, c), 3) })
-	// Once it was found, it counts as down when it stops.
-	etcdtest.OK(t, wrong.Kill())
-	for range 2 {
-		expect{"voters_up": 2, "tolerance": 0, "up m1": false}.check(t, "killed", judge(t, c))
-	}
+	})
 }
 
 // asked returns how many endpoints a new round asks.
@@ -128,76 +132,70 @@ func fakeMember(t *testing.T) string {
 
 // Another cluster that answered for a while leaves no trace at the endpoint.
 func TestEndpointThatReturnsFromAnotherCluster(t *testing.T) {
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	wantHealthy(t, c, 3)
-	astray := func(h *pb.ResponseHeader) { h.ClusterId, h.MemberId = fake.ClusterID+1, 1 }
-	halfway := fake.Script{Status: func(r *pb.StatusResponse) { astray(r.Header) }}
-	f.Server(2).Tell(halfway)
-	judge(t, c)
-	halfway.Range = func(_ *pb.RangeRequest, r *pb.RangeResponse) { astray(r.Header) }
-	f.Server(2).Tell(halfway)
-	if v := judge(t, c); v.SplitBrain.ClusterID != cluster.Known(true) {
-		t.Fatalf("no other cluster is seen: %s", summary(v))
-	}
-	f.Server(2).Tell(fake.Script{})
-	judge(t, c)
-	v := wantHealthy(t, c, 3)
-	if back := memberOf(v, f.Server(2).ID); !back.Configured || len(c.targets()) != 3 {
-		t.Errorf("%d members are probed: %s", len(c.targets()), summary(v))
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
+		wantHealthy(t, c, 3)
+		astray := func(h *pb.ResponseHeader) { h.ClusterId, h.MemberId = fake.ClusterID+1, 1 }
+		halfway := fake.Script{Status: func(r *pb.StatusResponse) { astray(r.Header) }}
+		f.Server(2).Tell(halfway)
+		judge(t, c)
+		halfway.Range = func(_ *pb.RangeRequest, r *pb.RangeResponse) { astray(r.Header) }
+		f.Server(2).Tell(halfway)
+		if v := judge(t, c); v.SplitBrain.ClusterID != cluster.Known(true) {
+			t.Fatalf("no other cluster is seen: %s", summary(v))
+		}
+		f.Server(2).Tell(fake.Script{})
+		judge(t, c)
+		v := wantHealthy(t, c, 3)
+		if back := memberOf(v, f.Server(2).ID); !back.Configured || len(c.targets()) != 3 {
+			t.Errorf("%d members are probed: %s", len(c.targets()), summary(v))
+		}
+	})
 }
 
 // If a member advertises several URLs, each of them is tried. The one that works
 // is kept.
 func TestMemberIsFoundAtAnyURL(t *testing.T) {
-	f := fake.New(t, 3)
-	dead, astray, urls := deadEndpoint(t), fakeMember(t), f.Endpoints()
-	f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) {
-		r.Members[1].ClientURLs = []string{dead, astray, urls[1]} // nothing, another cluster, the member itself
-	}})
-	c := newObserver(t, urls[:1])
-	etcdtest.Eventually(t, 10*time.Second, "the member is found", func() bool { return healthy(judge(t, c), 3) })
-	wantHealthy(t, c, 3)
-	if e := learned(c)[cluster.ID(f.Server(1).ID)]; e == nil || e.URL != urls[1] {
-		t.Errorf("the member's endpoint is %+v, want %s", e, urls[1])
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		dead, astray, urls := deadEndpoint(t), fakeMember(t), f.Endpoints()
+		f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+			r.Members[1].ClientURLs = []string{dead, astray, urls[1]} // nothing, another cluster, the member itself
+		}})
+		c := newObserver(t, urls[:1])
+		etcdtest.Eventually(t, 10*time.Second, "the member is found", func() bool { return healthy(judge(t, c), 3) })
+		wantHealthy(t, c, 3)
+		if e := learned(c)[cluster.ID(f.Server(1).ID)]; e == nil || e.URL != urls[1] {
+			t.Errorf("the member's endpoint is %+v, want %s", e, urls[1])
+		}
+	})
 }
 
 // A member list may contain any address: the password is not sent there without
 // TLS.
 func TestPasswordStaysWithConfiguredEndpoints(t *testing.T) {
-	f := fake.New(t, 2)
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{Token: "a.1"})
-	}
-	c := newObserver(t, f.Endpoints()[:1], as("watcher", password))
-	judge(t, c)
-	named, other := f.Server(0).Calls(), f.Server(1).Calls()
-	if named["Auth/Authenticate"] == 0 || other["Maintenance/Status"] == 0 || other["Auth/Authenticate"] != 0 {
-		t.Errorf("calls to the configured endpoint %v, to the advertised one %v", named, other)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 2)
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{Token: "a.1"})
+		}
+		c := newObserver(t, f.Endpoints()[:1], as("watcher", password))
+		judge(t, c)
+		named, other := f.Server(0).Calls(), f.Server(1).Calls()
+		if named["Auth/Authenticate"] == 0 || other["Maintenance/Status"] == 0 || other["Auth/Authenticate"] != 0 {
+			t.Errorf("calls to the configured endpoint %v, to the advertised one %v", named, other)
+		}
+	})
 }
 
-// advertise restarts the member with another client URL and waits until the
-// member list has it.
-func advertise(t *testing.T, e *etcdtest.Cluster, m *etcdtest.Member, url string) {
-	t.Helper()
-	etcdtest.OK(t, m.Kill())
-	etcdtest.OK(t, m.Launch("--advertise-client-urls="+url))
-	root := e.Client(t, e.Endpoints()[0])
-	etcdtest.Eventually(t, startsWithin, "the member advertises "+url, func() bool {
-		list, err := root.MemberList(t.Context())
-		if err != nil {
-			return false
+// advertiseFake makes the members with these indexes advertise other client URLs, and the rest their own.
+func advertiseFake(f *fake.Cluster, urls map[int]string) {
+	tellAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
+		for i, url := range urls {
+			r.Members[i].ClientURLs = []string{url}
 		}
-		for _, l := range list.Members {
-			if l.ID == m.ID() {
-				return slices.Equal(l.ClientURLs, []string{url}) && m.Read(t.Context()) == nil
-			}
-		}
-		return false
-	})
+	}})
 }
 
 // Which of a member's advertised URLs are dialled.

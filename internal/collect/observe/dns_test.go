@@ -2,9 +2,9 @@ package observe
 
 import (
 	"context"
+	"encoding/binary"
+	"io"
 	"net"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -12,57 +12,46 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// nameServer returns a resolver that finds no name, or whose server does not even
-// respond.
-func nameServer(t *testing.T, answers bool) *net.Resolver {
-	t.Helper()
-	return resolver(t, func(m *dnsmessage.Message) bool {
-		m.RCode = dnsmessage.RCodeNameError
-		return answers
-	})
+// noNames returns a resolver that finds no name.
+func noNames() *net.Resolver {
+	return resolver(func(m *dnsmessage.Message) { m.RCode = dnsmessage.RCodeNameError })
 }
 
-// resolver returns a resolver whose server completes each question with respond. If that
-// returns false, the server does not respond.
-func resolver(t *testing.T, respond func(*dnsmessage.Message) bool) *net.Resolver {
-	t.Helper()
-	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-	etcdtest.OK(t, err)
-	t.Cleanup(func() { _ = conn.Close() })
-	go func() {
+// resolver returns a resolver whose server, in memory, completes each question with respond.
+func resolver(respond func(*dnsmessage.Message)) *net.Resolver {
+	const prefix = 2 // On a stream, each message begins with its length.
+	serve := func(conn net.Conn) {
+		defer conn.Close()
 		buf := make([]byte, 1500)
-		for {
-			n, from, err := conn.ReadFrom(buf)
-			if err != nil {
-				return
-			}
-			var m dnsmessage.Message
-			if m.Unpack(buf[:n]) != nil {
-				continue
-			}
-			m.Response, m.Additionals = true, nil
-			if !respond(&m) {
-				continue
-			}
-			if text, err := m.Pack(); err == nil {
-				_, _ = conn.WriteTo(text, from)
-			}
+		n, err := conn.Read(buf)
+		var m dnsmessage.Message
+		if err != nil || m.Unpack(buf[prefix:n]) != nil {
+			return
 		}
-	}()
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "udp", conn.LocalAddr().String())
+
+		m.Response, m.Additionals = true, nil
+		respond(&m)
+		if text, err := m.Pack(); err == nil {
+			_, _ = conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...))
+		}
+	}
+
+	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		go serve(server)
+		return client, nil
 	}}
 }
 
 // silent returns a listener that accepts connections and never sends anything.
 func silent(t *testing.T) net.Listener {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := simulated.Listen(t, "127.0.0.1:0")
 	etcdtest.OK(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return l
@@ -79,92 +68,98 @@ func deadEndpoint(t *testing.T) string {
 // Endpoints that fail, each in a different way, among three good ones. Each gets
 // its own reason, and the good ones are not affected.
 func TestBadEndpointsAmongGoodOnes(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{ClientProxied: true})
-	web := httptest.NewServer(http.NotFoundHandler())
-	defer web.Close()
-	want := map[string]cluster.Reason{
-		"http://no.such.host.invalid:2379":       cluster.ReasonDNS,
-		"http://" + silent(t).Addr().String():    cluster.ReasonTimeout,
-		web.URL:                                  cluster.ReasonInvalid,
-		deadEndpoint(t):                          cluster.ReasonRefused,
-		"http://user.supplied.name.invalid:2379": cluster.ReasonDNS,
-	}
-	endpoints := e.Endpoints()
-	for bad := range want {
-		endpoints = append(endpoints, bad)
-	}
-	c := newObserver(t, endpoints, func(o *Options) { o.resolver = nameServer(t, true) })
-	for range 3 { // reasons stay the same
-		start := time.Now()
-		v := wantHealthy(t, c, 3)
-		if took := time.Since(start); took > etcd.LocalTimeout+time.Second {
-			t.Errorf("the round took %v, which is more than the deadline of one call", took)
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 3)
+		web := fake.TCP(t, func(c net.Conn) {
+			_, _ = io.WriteString(c, "HTTP/1.1 404 Not Found\r\n\r\n")
+			_, _ = io.Copy(io.Discard, c)
+		})
+		want := map[string]cluster.Reason{
+			"http://no.such.host.invalid:2379":       cluster.ReasonDNS,
+			"http://" + silent(t).Addr().String():    cluster.ReasonTimeout,
+			web:                                      cluster.ReasonInvalid,
+			deadEndpoint(t):                          cluster.ReasonRefused,
+			"http://user.supplied.name.invalid:2379": cluster.ReasonDNS,
 		}
-		for _, m := range v.Members {
-			if m.Status.Took > time.Second || m.Read.Took > time.Second {
-				t.Errorf("member %s had to wait for others: %v, %v", m.Label, m.Status.Took, m.Read.Took)
+		endpoints := f.Endpoints()
+		for bad := range want {
+			endpoints = append(endpoints, bad)
+		}
+		c := newObserver(t, endpoints, func(o *Options) { o.resolver = noNames() })
+		for _, call := range []time.Duration{2 * trip, trip, trip} { // The first round has to connect.
+			v := wantHealthy(t, c, 3)
+			if v.Took != silence {
+				t.Errorf("the round took %v, want %v", v.Took, silence)
+			}
+			for _, m := range v.Members {
+				if m.Status.Took != call || m.Read.Took != call {
+					t.Errorf("member %s had to wait for others: %v, %v", m.Label, m.Status.Took, m.Read.Took)
+				}
+			}
+			got := reasons(v)
+			for bad, reason := range want {
+				if got[bad] != reason {
+					t.Errorf("%s failed because of %q, want %q: %+v", bad, got[bad], reason, v.Failed)
+				}
+			}
+			if len(got) != len(want) {
+				t.Errorf("failures %v", got)
 			}
 		}
-		got := reasons(v)
-		for bad, reason := range want {
-			if got[bad] != reason {
-				t.Errorf("%s failed because of %q, want %q: %+v", bad, got[bad], reason, v.Failed)
-			}
-		}
-		if len(got) != len(want) {
-			t.Errorf("failures %v", got)
-		}
-	}
-	t.Run("a member", func(t *testing.T) { unreachableMember(t, e) })
+	})
 }
 
-// unreachableMember: a member that we cannot reach is down as seen from here, but
+// A member that we cannot reach is down as seen from here, but
 // that does not suggest a partition.
-func unreachableMember(t *testing.T, e *etcdtest.Cluster) {
-	for _, test := range []struct {
-		name  string
-		fault func(int) error
-		want  cluster.Reason
-	}{
-		{"behind a black hole", e.BlackholeClient, cluster.ReasonTimeout},
-		{"behind a reset", e.CutClient, cluster.ReasonUnreachable},
-	} {
-		c := newObserver(t, e.Endpoints())
-		wantHealthy(t, c, 3)
-		etcdtest.OK(t, test.fault(1))
-		v := judge(t, c)
-		if got := reasons(v); len(got) != 1 || got[e.Endpoints()[1]] != test.want {
-			t.Errorf("%s: failures %v", test.name, got)
-		}
-		if v.HasQuorum != cluster.Known(true) || v.VotersUp != cluster.Known(2) || v.FailureTolerance != cluster.Known(0) {
-			t.Errorf("%s: want two of three members up: %s", test.name, summary(v))
-		}
-		for _, m := range v.Members {
-			if there := m.ID != cluster.ID(e.Member(1).ID()); m.Up != cluster.Known(there) || m.Partition.OK != there {
-				t.Errorf("%s: member %s up is %v, partition is %v", test.name, m.Label, m.Up, m.Partition)
+func TestUnreachableMember(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		for _, test := range []struct {
+			name string
+			wire fake.Wire
+			want cluster.Reason
+		}{
+			{name: "behind a black hole", wire: fake.Hang, want: cluster.ReasonTimeout},
+			{name: "behind a reset", wire: fake.Reset, want: cluster.ReasonUnreachable},
+		} {
+			c := newObserver(t, f.Endpoints())
+			wantHealthy(t, c, 3)
+			etcdtest.OK(t, f.Server(1).Wire(test.wire))
+			v := judge(t, c)
+			if got := reasons(v); len(got) != 1 || got[f.Endpoints()[1]] != test.want {
+				t.Errorf("%s: failures %v", test.name, got)
 			}
+			if v.HasQuorum != cluster.Known(true) || v.VotersUp != cluster.Known(2) || v.FailureTolerance != cluster.Known(0) {
+				t.Errorf("%s: want two of three members up: %s", test.name, summary(v))
+			}
+			for _, m := range v.Members {
+				if there := m.ID != cluster.ID(f.Server(1).ID); m.Up != cluster.Known(there) || m.Partition.OK != there {
+					t.Errorf("%s: member %s up is %v, partition is %v", test.name, m.Label, m.Up, m.Partition)
+				}
+			}
+			etcdtest.OK(t, f.Server(1).Wire(fake.Serve))
+			wantHealthy(t, c, 3)
 		}
-		etcdtest.OK(t, e.HealClient(1))
-		etcdtest.Eventually(t, 10*time.Second, "the member is back", func() bool { return healthy(judge(t, c), 3) })
-	}
+	})
 }
 
 // While the name server does not respond, that is the reported reason, not the
 // member.
 func TestSilentNameServer(t *testing.T) {
-	t.Parallel()
-	c := newObserver(t, []string{"http://etcd.invalid:2379"}, func(o *Options) {
-		o.resolver = nameServer(t, false)
-		o.LocalTimeout = 300 * time.Millisecond
-	})
-	for range 2 {
-		v := judge(t, c)
-		allFailed(t, v, []string{"http://etcd.invalid:2379"}, cluster.ReasonDNS)
-		unknowable(t, v, cluster.UnknownNoAnswer)
-		if !strings.Contains(v.Failed[0].Failure.Text, "name server") {
-			t.Errorf("the error is %q", v.Failed[0].Failure.Text)
+	simulated.Run(t, func(t *testing.T) {
+		c := newObserver(t, []string{"http://etcd.invalid:2379"}, func(o *Options) {
+			o.resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+				<-t.Context().Done() // The timeout in this host's resolv.conf must not matter.
+				return nil, net.ErrClosed
+			}}
+		})
+		for range 2 {
+			v := judge(t, c)
+			allFailed(t, v, []string{"http://etcd.invalid:2379"}, cluster.ReasonDNS)
+			unknowable(t, v, cluster.UnknownNoAnswer)
+			if !strings.Contains(v.Failed[0].Failure.Text, "name server") || v.Took != silence {
+				t.Errorf("the error is %q after %v", v.Failed[0].Failure.Text, v.Took)
+			}
 		}
-	}
+	})
 }

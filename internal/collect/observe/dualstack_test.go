@@ -5,7 +5,6 @@ import (
 	"net"
 	"strconv"
 	"testing"
-	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
@@ -32,10 +31,10 @@ func TestDualStack(t *testing.T) {
 	for what, endpoints := range map[string][]string{
 		"IPv4": v4, "IPv6": v6, "both": append(v6[:3:3], v4...), "one IPv6 address": v6[:1], "names with both": names,
 	} {
-		watched[what] = newObserver(t, endpoints, func(o *Options) { o.resolver = dualNames(t) })
+		watched[what] = newObserver(t, endpoints, func(o *Options) { o.resolver = dualNames() })
 	}
 	for what, c := range watched {
-		etcdtest.Eventually(t, 30*time.Second, "three confirmed voters", func() bool {
+		etcdtest.Eventually(t, startsWithin, "three confirmed voters", func() bool {
 			v := judge(t, c)
 			for _, m := range v.Members {
 				if m.Up.OK && !m.Up.V {
@@ -69,9 +68,9 @@ func TestOneNameSeveralAddresses(t *testing.T) {
 	e := etcdtest.New(t, etcdtest.Options{ClientPorts: ports, MemberFlags: [][]string{
 		nil, {"--listen-client-urls=http://127.0.0.1:" + strconv.Itoa(ports[1]) + ",http://[::1]" + name},
 	}})
-	c := newObserver(t, []string{"http://etcd.test" + name}, func(o *Options) { o.resolver = dualNames(t) })
+	c := newObserver(t, []string{"http://etcd.test" + name}, func(o *Options) { o.resolver = dualNames() })
 	for _, alive := range []int{3, 2} {
-		etcdtest.Eventually(t, 20*time.Second, "a quorum", func() bool { return judge(t, c).HasQuorum == cluster.Known(true) })
+		etcdtest.Eventually(t, startsWithin, "a quorum", func() bool { return judge(t, c).HasQuorum == cluster.Known(true) })
 		for range 5 {
 			v := judge(t, c)
 			expect{
@@ -91,9 +90,8 @@ func TestOneNameSeveralAddresses(t *testing.T) {
 }
 
 // dualNames resolves every name to both loopback addresses.
-func dualNames(t *testing.T) *net.Resolver {
-	t.Helper()
-	return resolver(t, func(m *dnsmessage.Message) bool {
+func dualNames() *net.Resolver {
+	return resolver(func(m *dnsmessage.Message) {
 		for _, q := range m.Questions {
 			var body dnsmessage.ResourceBody = &dnsmessage.AResource{A: [4]byte{127, 0, 0, 1}}
 			if q.Type == dnsmessage.TypeAAAA {
@@ -103,6 +101,5 @@ func dualNames(t *testing.T) *net.Resolver {
 				Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class, TTL: 1}, Body: body,
 			})
 		}
-		return true
 	})
 }

@@ -141,7 +141,7 @@ func (c *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
 
 // hash also reports whether the member took too long.
 func (c *Observer) hash(ctx context.Context, t MemberEndpoint, revision int64) (h cluster.Hash, slow bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.opts.hashTimeout)
+	ctx, cancel := context.WithTimeout(ctx, maxHashTime)
 	defer cancel()
 	h, err = t.Conn.HashKV(ctx, revision)
 	return h, ctx.Err() != nil || status.Code(err) == codes.DeadlineExceeded, err

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -48,38 +49,41 @@ func (h *hashed) at(i int, do func(context.Context) error) fake.Script {
 // While a member hashes its keyspace, it applies nothing. So members are asked
 // one at a time, the leader last, and none after one that takes too long.
 func TestHashesOneByOne(t *testing.T) {
-	soon := func(ctx context.Context) error { background.Sleep(ctx, 5*time.Millisecond); return nil }
-	hangs := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
-	compacted := func(context.Context) error { return rpctypes.ErrGRPCCompacted }
-	for _, test := range []struct {
-		name   string
-		do     [3]func(context.Context) error
-		asked  []int
-		hashes int
-		err    bool
-	}{
-		{"all respond", [3]func(context.Context) error{soon, soon, soon}, []int{1, 2, 0}, 3, false},
-		{"one is slow: the leader is not asked", [3]func(context.Context) error{soon, soon, hangs}, []int{1, 2}, 1, true},
-		{"one rejects the call", [3]func(context.Context) error{soon, func(context.Context) error { return rpctypes.ErrGRPCPermissionDenied }, soon}, []int{1, 2, 0}, 2, true},
-		{"compacted meanwhile", [3]func(context.Context) error{soon, soon, compacted}, []int{1, 2}, 1, true},
-	} {
-		f := fake.New(t, 3)
-		c := newObserver(t, f.Endpoints(), func(o *Options) { o.hashTimeout = time.Second })
-		v := wantHealthy(t, c, 3)
-		var h hashed
-		for i, do := range test.do {
-			f.Server(i).Tell(h.at(i, do))
+	simulated.Run(t, func(t *testing.T) {
+		soon := func(ctx context.Context) error { background.Sleep(ctx, 5*time.Millisecond); return nil }
+		hangs := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		denied := func(context.Context) error { return rpctypes.ErrGRPCPermissionDenied }
+		compacted := func(context.Context) error { return rpctypes.ErrGRPCCompacted }
+		for _, test := range []struct {
+			name   string
+			do     [3]func(context.Context) error
+			asked  []int
+			hashes int
+			err    bool
+		}{
+			{"all respond", [3]func(context.Context) error{soon, soon, soon}, []int{1, 2, 0}, 3, false},
+			{"one is slow: the leader is not asked", [3]func(context.Context) error{soon, soon, hangs}, []int{1, 2}, 1, true},
+			{"one rejects the call", [3]func(context.Context) error{soon, denied, soon}, []int{1, 2, 0}, 2, true},
+			{"compacted meanwhile", [3]func(context.Context) error{soon, soon, compacted}, []int{1, 2}, 1, true},
+		} {
+			f := fake.New(t, 3)
+			c := newObserver(t, f.Endpoints())
+			v := wantHealthy(t, c, 3)
+			var h hashed
+			for i, do := range test.do {
+				f.Server(i).Tell(h.at(i, do))
+			}
+			got, err := c.Hashes(t.Context(), v)
+			h.mu.Lock() // a server may continue after its client has given up
+			if !slices.Equal(h.order, test.asked) || h.most != 1 {
+				t.Errorf("%s: asked %v, up to %d at once; want %v", test.name, h.order, h.most, test.asked)
+			}
+			h.mu.Unlock()
+			if len(got) != test.hashes || (err != nil) != test.err || errors.Is(err, ErrCompacted) != (test.name == "compacted meanwhile") {
+				t.Errorf("%s: %d hashes, %v", test.name, len(got), err)
+			}
 		}
-		got, err := c.Hashes(t.Context(), v)
-		h.mu.Lock() // a server may continue after its client has given up
-		if !slices.Equal(h.order, test.asked) || h.most != 1 {
-			t.Errorf("%s: asked %v, up to %d at once; want %v", test.name, h.order, h.most, test.asked)
-		}
-		h.mu.Unlock()
-		if len(got) != test.hashes || (err != nil) != test.err || errors.Is(err, ErrCompacted) != (test.name == "compacted meanwhile") {
-			t.Errorf("%s: %d hashes, %v", test.name, len(got), err)
-		}
-	}
+	})
 }
 
 // Real members return equal hashes, and a recognizable error if the revision was
@@ -99,7 +103,7 @@ func TestHashesOfEtcd(t *testing.T) {
 	_, err = e.Client(t).Compact(t.Context(), v.Members[0].Status.Revision.V+5)
 	etcdtest.OK(t, err)
 	// Members that have not applied the compaction yet still return their hash.
-	etcdtest.Eventually(t, 10*time.Second, "no member to have the compacted revision", func() bool {
+	etcdtest.Eventually(t, startsWithin, "no member to have the compacted revision", func() bool {
 		hashes, err = c.Hashes(t.Context(), v)
 		return errors.Is(err, ErrCompacted) && len(hashes) == 0
 	})
@@ -128,12 +132,14 @@ func TestHashesOfDivergedMembers(t *testing.T) {
 // etcd reads the revision and the applied index of a status at different moments, so under load
 // they can contradict those of another member.
 func TestHashesUnderLoad(t *testing.T) {
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	f.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header.Revision += 3 }})
-	f.Server(1).Tell(new(hashed).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
+		f.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header.Revision += 3 }})
+		f.Server(1).Tell(new(hashed).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
 
-	if _, err := c.Hashes(t.Context(), wantHealthy(t, c, 3)); !errors.Is(err, ErrCompacted) {
-		t.Errorf("got %v, want a compaction", err)
-	}
+		if _, err := c.Hashes(t.Context(), wantHealthy(t, c, 3)); !errors.Is(err, ErrCompacted) {
+			t.Errorf("got %v, want a compaction", err)
+		}
+	})
 }

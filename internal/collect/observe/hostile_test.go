@@ -10,13 +10,21 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // spared checks that the first member's behaviour did not affect the verdict on
-// the cluster or on the two healthy members.
+// the cluster or on the two healthy members, and that the round waited for no timeout.
 func spared(t *testing.T, f *fake.Cluster, v cluster.Verdict) {
+	t.Helper()
+	othersComplete(t, f, v)
+	if v.Took > 10*trip {
+		t.Errorf("the round took %v, more than ten round trips", v.Took)
+	}
+}
+
+func othersComplete(t *testing.T, f *fake.Cluster, v cluster.Verdict) {
 	t.Helper()
 	if v.HasQuorum != cluster.Known(true) || v.SplitBrain.Leaders == cluster.Known(true) && v.Leader.Leader == 0 {
 		t.Errorf("the cluster: %s", summary(v))
@@ -27,9 +35,6 @@ func spared(t *testing.T, f *fake.Cluster, v cluster.Verdict) {
 			m.Status == nil || !m.Status.DBSize.OK || !m.Lag.OK || m.Alarms == nil {
 			t.Errorf("member %s is not complete: %+v\n%s", s.Name, m, summary(v))
 		}
-	}
-	if most := etcd.LinearizableTimeout + followUpTimeout; v.Took > most {
-		t.Errorf("the round took %v, longer than %v", v.Took, most)
 	}
 }
 
@@ -120,7 +125,7 @@ func TestMemberThatLies(t *testing.T) {
 			},
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(test.lie)
 			c := newObserver(t, f.Endpoints())
@@ -162,11 +167,11 @@ func TestMemberListThatLies(t *testing.T) {
 		},
 	}
 	for name, entries := range strangers {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members = append(r.Members, entries...) }})
 			var d dialled
-			c := newObserver(t, f.Endpoints(), func(o *Options) { o.control, o.resolver = d.control, nameServer(t, true) })
+			c := newObserver(t, f.Endpoints(), func(o *Options) { o.control, o.resolver = d.control, noNames() })
 			within(t, func() {
 				for range 4 {
 					v := judge(t, c)
@@ -225,20 +230,22 @@ func TestMemberListOfOneName(t *testing.T) {
 // If a list cannot be decoded, other members are asked, no matter how many have
 // the same problem.
 func TestMemberListThatCannotBeDecoded(t *testing.T) {
-	f := fake.New(t, 3)
-	for _, s := range f.Servers()[:2] {
-		s.Tell(fake.Script{Bytes: func(method string, answer []byte) []byte {
-			if method != "Cluster/MemberList" {
-				return answer
-			}
-			return []byte(strings.Replace(string(answer), "fake-2", "fake-\xff", 1))
-		}})
-	}
-	c := newObserver(t, f.Endpoints())
-	wantHealthy(t, c, 3)
-	before := f.Calls()
-	wantHealthy(t, c, 3)
-	if n := cost(f, before)["Cluster/MemberList"]; n != 1 {
-		t.Errorf("the second round requested %d member lists, want only the one that can be decoded", n)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		for _, s := range f.Servers()[:2] {
+			s.Tell(fake.Script{Bytes: func(method string, answer []byte) []byte {
+				if method != "Cluster/MemberList" {
+					return answer
+				}
+				return []byte(strings.Replace(string(answer), "fake-2", "fake-\xff", 1))
+			}})
+		}
+		c := newObserver(t, f.Endpoints())
+		wantHealthy(t, c, 3)
+		before := f.Calls()
+		wantHealthy(t, c, 3)
+		if n := cost(f, before)["Cluster/MemberList"]; n != 1 {
+			t.Errorf("the second round requested %d member lists, want only the one that can be decoded", n)
+		}
+	})
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
@@ -45,12 +44,24 @@ func bomb(t *testing.T) []byte {
 	return bytes.Repeat(b.Bytes(), 40)
 }
 
+// crudeServer has either tcp or web.
+type crudeServer struct {
+	tcp    func(net.Conn)
+	web    http.HandlerFunc
+	reason cluster.Reason
+}
+
+func (s crudeServer) start(t *testing.T) (url string) {
+	t.Helper()
+	if s.tcp != nil {
+		return fake.TCP(t, s.tcp)
+	}
+	return fake.Handler(t, s.web)
+}
+
 // crude returns servers that are not etcd members, and the reason expected for
 // each.
-func crude(t *testing.T) map[string]struct {
-	url    string
-	reason cluster.Reason
-} {
+func crude(t *testing.T) map[string]crudeServer {
 	t.Helper()
 	bytesOf := func(s string) func(net.Conn) {
 		return func(c net.Conn) {
@@ -60,31 +71,28 @@ func crude(t *testing.T) map[string]struct {
 	}
 	goAway := string(fake.Preface) + string(fake.GoAway)
 	shrunk := bomb(t)
-	return map[string]struct {
-		url    string
-		reason cluster.Reason
-	}{
-		"HTTP/1": {fake.TCP(t, bytesOf("HTTP/1.1 400 Bad Request\r\n\r\n")), cluster.ReasonInvalid},
-		"a website": {fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+	return map[string]crudeServer{
+		"HTTP/1": {tcp: bytesOf("HTTP/1.1 400 Bad Request\r\n\r\n"), reason: cluster.ReasonInvalid},
+		"a website": {web: func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, "<html>")
-		}), cluster.ReasonOther},
-		"accepts and closes":        {fake.TCP(t, func(net.Conn) {}), cluster.ReasonUnreachable},
-		"noise":                     {fake.TCP(t, bytesOf(strings.Repeat("noise", 1<<18))), cluster.ReasonUnreachable},
-		"sends GOAWAY":              {fake.TCP(t, bytesOf(goAway)), cluster.ReasonUnreachable},
-		"sends settings and closes": {fake.TCP(t, func(c net.Conn) { _, _ = c.Write(fake.Preface) }), cluster.ReasonUnreachable},
-		"300 MB": {fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		}, reason: cluster.ReasonOther},
+		"accepts and closes":        {tcp: func(net.Conn) {}, reason: cluster.ReasonUnreachable},
+		"noise":                     {tcp: bytesOf(strings.Repeat("noise", 1<<18)), reason: cluster.ReasonUnreachable},
+		"sends GOAWAY":              {tcp: bytesOf(goAway), reason: cluster.ReasonUnreachable},
+		"sends settings and closes": {tcp: func(c net.Conn) { _, _ = c.Write(fake.Preface) }, reason: cluster.ReasonUnreachable},
+		"300 MB": {web: func(w http.ResponseWriter, _ *http.Request) {
 			announce(w, 300<<20, 0)
 			_, _ = io.CopyN(w, zeros{}, 300<<20)
-		}), cluster.ReasonTooLarge},
-		"40 MB compressed": {fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		}, reason: cluster.ReasonTooLarge},
+		"40 MB compressed": {web: func(w http.ResponseWriter, _ *http.Request) {
 			announce(w, len(shrunk), 1)
 			_, _ = w.Write(shrunk)
-		}), cluster.ReasonInvalid}, // compression was not requested
-		"an error text of 1 MB": {fake.Handler(t, func(w http.ResponseWriter, _ *http.Request) {
+		}, reason: cluster.ReasonInvalid}, // compression was not requested
+		"an error text of 1 MB": {web: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/grpc")
 			w.Header().Set("Grpc-Status", "13")
 			w.Header().Set("Grpc-Message", strings.Repeat("X", 1<<20)) // unlike x, it is not compressed, which takes long
-		}), cluster.ReasonUnreachable},
+		}, reason: cluster.ReasonUnreachable},
 	}
 }
 
@@ -97,14 +105,15 @@ func newObserverWith(t *testing.T, f *fake.Cluster, url string) *Observer {
 // A server that is not a member does not affect the others, and costs us little.
 func TestServerThatIsNotAMember(t *testing.T) {
 	for name, test := range crude(t) {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
-			c := newObserverWith(t, f, test.url)
+			url := test.start(t)
+			c := newObserverWith(t, f, url)
 			within(t, func() {
 				for range 3 {
 					v := judge(t, c)
 					spared(t, f, v)
-					if got := reasons(v)[test.url]; got != test.reason {
+					if got := reasons(v)[url]; got != test.reason {
 						t.Errorf("it failed because of %q, want %q: %+v", got, test.reason, v.Failed)
 					}
 				}
@@ -118,7 +127,7 @@ func TestAnswersOfGarbage(t *testing.T) {
 	for name, answer := range map[string]string{
 		"garbage": "\xff\xff\xff\xff", "empty": "", "truncated": "\x0a\x10\x08\x01", "nested groups": strings.Repeat("\x0b", 1<<16),
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(fake.Script{Bytes: func(string, []byte) []byte { return []byte(answer) }})
 			v := judge(t, newObserver(t, f.Endpoints()))
@@ -158,13 +167,12 @@ func TestServerThatStalls(t *testing.T) {
 			return s.URL
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			url := serve(t, f.Server(0))
 			v := judge(t, newObserverWith(t, f, url))
-			spared(t, f, v)
-			if got := reasons(v)[url]; got != cluster.ReasonTimeout || v.Took > etcd.LinearizableTimeout || v.Voters != cluster.Known(3) {
+			othersComplete(t, f, v)
+			if got := reasons(v)[url]; got != cluster.ReasonTimeout || v.Took != silence || v.Voters != cluster.Known(3) {
 				t.Errorf("it failed because of %q after %v, voters %v", got, v.Took, v.Voters)
 			}
 		})
@@ -182,7 +190,7 @@ func TestUselessServerIsNotFlooded(t *testing.T) {
 		}
 	}
 	for name, serve := range map[string]func(net.Conn){
-		"resets":         func(c net.Conn) { etcdtest.OK(t, c.(*net.TCPConn).SetLinger(0)) },
+		"resets":         func(c net.Conn) { _ = c.(interface{ SetLinger(int) error }).SetLinger(0) },
 		"sends settings": func(c net.Conn) { _, _ = c.Write(fake.Preface) },
 		"sends GOAWAY":   func(c net.Conn) { _, _ = c.Write(append(bytes.Clone(fake.Preface), fake.GoAway...)) },
 		"sends GOAWAY after a request": func(c net.Conn) {
@@ -192,7 +200,7 @@ func TestUselessServerIsNotFlooded(t *testing.T) {
 			}
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			const rounds = 10
 			connections.Store(0)
 			f := fake.New(t, 3)

@@ -3,36 +3,64 @@ package observe
 import (
 	"context"
 	"fmt"
-	"os"
+	"net"
 	"runtime"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // resources are the resources that the process uses.
 type resources struct {
-	goroutines, descriptors int
+	goroutines, connections int
 	heap                    int64
 }
 
-func resourcesInUse() resources {
-	return resources{goroutines: runtime.NumGoroutine(), descriptors: descriptors(), heap: heap()}
+// countedNetwork counts the connections that observers have not closed.
+type countedNetwork struct {
+	config.Network
+
+	open atomic.Int64
 }
 
-// descriptors returns how many file descriptors are open; 0 if the system does
-// not report it.
-func descriptors() int {
-	open, err := os.ReadDir("/proc/self/fd")
+func (n *countedNetwork) Dial(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error) {
+	conn, err := n.Network.Dial(ctx, d, network, address)
 	if err != nil {
-		return 0
+		return nil, err
 	}
-	return len(open)
+	n.open.Add(1)
+	return &countedConn{Conn: conn, closed: sync.OnceFunc(func() { n.open.Add(-1) })}, nil
+}
+
+type countedConn struct {
+	net.Conn
+
+	closed func()
+}
+
+func (c *countedConn) Close() error {
+	c.closed()
+	return c.Conn.Close()
+}
+
+// observer returns an Observer that the caller closes. A clean-up function would keep its memory.
+func (n *countedNetwork) observer(t *testing.T, f *fake.Cluster) *Observer {
+	t.Helper()
+	c, err := New(options(f.Endpoints(), func(o *Options) { o.Cluster.Network = n }))
+	etcdtest.OK(t, err)
+	return c
+}
+
+func (n *countedNetwork) inUse() resources {
+	elapse(time.Second) // The members notice closed connections.
+	return resources{heap: heap(), goroutines: runtime.NumGoroutine(), connections: int(n.open.Load())}
 }
 
 // heap returns the size of live heap objects, in bytes.
@@ -44,25 +72,23 @@ func heap() int64 {
 }
 
 func (h resources) String() string {
-	return fmt.Sprintf("%d goroutines, %d descriptors, %d KiB on the heap", h.goroutines, h.descriptors, h.heap>>10)
+	return fmt.Sprintf("%d goroutines, %d connections, %d KiB on the heap", h.goroutines, h.connections, h.heap>>10)
 }
 
-// eventuallyInUse waits until the process uses no more resources than before,
-// allowing for a few connections that come and go. Memory takes longer: net/http
-// does not stop the idle timer of a broken connection, which holds its buffers for
-// another 35 seconds.
-func eventuallyInUse(t *testing.T, when string, before resources, slack int) {
+// wantInUse checks that the process uses no more resources than before. Memory takes
+// longer: net/http does not stop the idle timer of a broken connection, which holds
+// its buffers for another 35 seconds.
+func (n *countedNetwork) wantInUse(t *testing.T, when string, before resources) {
 	t.Helper()
-	var now resources
-	defer func() { t.Logf("%s: %v (before: %v)", when, now, before) }()
-	etcdtest.Eventually(t, 20*time.Second, "connections "+when, func() bool {
-		now = resourcesInUse()
-		return now.goroutines <= before.goroutines+slack && now.descriptors <= before.descriptors+slack
-	})
-	etcdtest.Eventually(t, time.Minute, "memory "+when, func() bool {
-		now = resourcesInUse()
-		return now.heap <= before.heap+8<<20 // memory that goroutines leave for reuse
-	})
+	now := n.inUse()
+	elapse(35 * time.Second)
+	now.heap = heap()
+
+	// The runtime runs finalizers in goroutines, and keeps memory for reuse. If one of our
+	// goroutines never ends, simulated.Run fails.
+	if now.connections != before.connections || now.goroutines > before.goroutines+3 || now.heap > before.heap+8<<20 {
+		t.Errorf("%s: %v, before: %v", when, now, before)
+	}
 }
 
 // misbehave has the different ways in which a member can fail.
@@ -81,22 +107,23 @@ var misbehave = []func(*testing.T, *fake.Server){
 // turn, leave nothing behind. (Not parallel, because it measures the whole
 // process.)
 func TestNoLeaks(t *testing.T) {
-	suite.Integration(t)
-	const (
-		clients = 67
-		cycles  = 3  // through all entries of misbehave
-		rounds  = 10 // per observer and entry
-	)
+	suite.Rules(t)
+	simulated.Run(t, func(t *testing.T) { noLeaks(t, 67, 10) })
+}
+
+func TestNoLeaksInFewRounds(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) { noLeaks(t, 2, 2) })
+}
+
+// noLeaks lets each observer run that many rounds per cycle and entry of misbehave.
+func noLeaks(t *testing.T, clients, rounds int) {
+	const cycles = 3 // through all entries of misbehave
 	f := fake.New(t, 5)
-	idle := resourcesInUse()
+	network := &countedNetwork{Network: simulated.Network(t)}
+	idle := network.inUse()
 	all := make([]*Observer, clients)
 	for i := range all {
-		c, err := New(options(f.Endpoints(), func(o *Options) {
-			o.LocalTimeout, o.LinearizableTimeout = 20*ms, 20*ms
-			o.Cluster.DialTimeout = 20 * ms
-		}))
-		etcdtest.OK(t, err)
-		all[i] = c
+		all[i] = network.observer(t, f)
 	}
 	observe := func() {
 		var wg sync.WaitGroup
@@ -126,20 +153,13 @@ func TestNoLeaks(t *testing.T) {
 			etcdtest.OK(t, s.Wire(fake.Serve))
 			s.Tell(fake.Script{})
 		}
-		// On a busy machine, the first ones may have closed their idle connections before the last is done.
-		etcdtest.Eventually(t, 5*time.Minute, "all observers to be connected", func() bool {
-			for _, c := range all {
-				etcdtest.Eventually(t, time.Minute, "all members to be confirmed", func() bool { return judge(t, c).VotersConfirmed.V == 5 })
-			}
-			return !slices.ContainsFunc(f.Servers(), func(s *fake.Server) bool {
-				open, _ := s.Connections()
-				return open < clients
-			})
-		})
+		for _, c := range all {
+			wantHealthy(t, c, 5)
+		}
 	}
 	cycle()
 	settled()
-	warm := resourcesInUse()
+	warm := network.inUse()
 	for range cycles - 1 {
 		cycle()
 	}
@@ -148,38 +168,43 @@ func TestNoLeaks(t *testing.T) {
 	for _, c := range all {
 		sum += c.Rounds()
 	}
-	if sum < 10_000 {
+	if sum < uint64(clients*rounds*cycles*len(misbehave)) {
 		t.Errorf("%d rounds", sum)
 	}
-	eventuallyInUse(t, "after ten thousand observations", warm, 10)
+	network.wantInUse(t, "after all rounds", warm)
 	for _, c := range all {
 		c.Close()
 	}
 	clear(all)
-	eventuallyInUse(t, "after Close", idle, 0)
+	network.wantInUse(t, "after Close", idle)
 }
 
 // Closing an Observer releases everything, even while rounds and probes are
 // running and members hang.
 func TestCloseInTheMiddle(t *testing.T) {
-	f := fake.New(t, 3)
-	idle := resourcesInUse()
-	for range 10 {
-		f.Server(1).Tell(fake.Script{})
-		f.Server(2).Tell(fake.Script{})
-		c := newObserver(t, f.Endpoints())
-		wantHealthy(t, c, 3)
-		etcdtest.OK(t, f.Server(1).Wire(fake.Hang))
-		f.Server(2).Tell(fake.Script{Before: fake.Silent})
-		var wg sync.WaitGroup
-		wg.Go(func() { c.Observe(context.Background()) })
-		ctx, cancel := context.WithCancel(t.Context())
-		c.Probe(ctx, &wg, ProbeOptions{Interval: time.Second, Samples: 100}, &samples{})
-		etcdtest.Eventually(t, 10*time.Second, "probes of all", func() bool { return c.Dialer().Calls()["KV/Range"] > 9 })
-		c.Close()
-		cancel()
-		wg.Wait()
-		etcdtest.OK(t, f.Server(1).Wire(fake.Serve))
-	}
-	eventuallyInUse(t, "after Close in the middle", idle, 0)
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		network := &countedNetwork{Network: simulated.Network(t)}
+		idle := network.inUse()
+		for range 10 {
+			f.Server(1).Tell(fake.Script{})
+			f.Server(2).Tell(fake.Script{})
+			c := network.observer(t, f)
+			wantHealthy(t, c, 3)
+			etcdtest.OK(t, f.Server(1).Wire(fake.Hang))
+			f.Server(2).Tell(fake.Script{Before: fake.Silent})
+			var wg sync.WaitGroup
+			wg.Go(func() { c.Observe(context.Background()) })
+			ctx, cancel := context.WithCancel(t.Context())
+			c.Probe(ctx, &wg, ProbeOptions{Interval: time.Second, Samples: 100}, &samples{})
+			etcdtest.Eventually(t, 10*time.Second, "probes of all", func() bool { return c.Dialer().Calls()["KV/Range"] > 9 })
+			wantTakes(t, 0, func() {
+				c.Close()
+				cancel()
+				wg.Wait()
+			})
+			etcdtest.OK(t, f.Server(1).Wire(fake.Serve))
+		}
+		network.wantInUse(t, "after Close in the middle", idle)
+	})
 }

@@ -3,7 +3,9 @@ package observe
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -25,7 +27,37 @@ import (
 
 func TestMain(m *testing.M) {
 	etcdtest.Main()
+
+	// The first lookup creates global channels in package net, which must not belong to one
+	// simulated test. After etcdtest.Main, it reaches no name server.
+	_, _ = net.DefaultResolver.LookupHost(context.Background(), "etcd.invalid")
 	os.Exit(m.Run())
+}
+
+// trip is how long a call to a healthy fake member takes on simulated time.
+const trip = simulated.RoundTrip
+
+// simulate runs a subtest on simulated time.
+func simulate(t *testing.T, name string, f func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { simulated.Run(t, f) })
+}
+
+// newFake starts fake members with the names of real ones: m0, m1, ...
+func newFake(t *testing.T, n int) *fake.Cluster {
+	t.Helper()
+	f := fake.New(t, n)
+	for i, s := range f.Servers() {
+		s.Name = fmt.Sprint("m", i)
+	}
+	return f
+}
+
+// tellAll gives all members the same script.
+func tellAll(f *fake.Cluster, script fake.Script) {
+	for _, s := range f.Servers() {
+		s.Tell(script)
+	}
 }
 
 // newObserver returns an Observer with default options, which is closed at the end of
@@ -129,6 +161,9 @@ func facts(v cluster.Verdict) map[string]any {
 		known(got, "up "+m.Label, m.Up)
 		known(got, "confirmed "+m.Label, m.Confirmed)
 		known(got, "partition "+m.Label, m.Partition)
+		if m.Status != nil {
+			got["has_leader "+m.Label] = m.Status.Leader != 0
+		}
 		got["configured "+m.Label] = m.Configured
 		for alarm, on := range m.Alarms {
 			got[alarm+" "+m.Label] = on
@@ -159,7 +194,7 @@ func healthy3() expect {
 // eventuallyHealthy repeats rounds until all three voters are confirmed again.
 func eventuallyHealthy(t *testing.T, c *Observer) {
 	t.Helper()
-	etcdtest.Eventually(t, 30*time.Second, "three confirmed voters", func() bool {
+	etcdtest.Eventually(t, startsWithin, "three confirmed voters", func() bool {
 		return judge(t, c).VotersConfirmed == cluster.Known(3)
 	})
 	healthy3().check(t, "healed", judge(t, c))

@@ -42,9 +42,8 @@ type Options struct {
 	LinearizableTimeout time.Duration // of the linearizable read; default 5 s
 	Handshakes          *rate.Limiter // see etcd.Options
 
-	resolver    *net.Resolver // nil means the system's; tests set their own
-	control     etcd.Control  // see etcd.Options
-	hashTimeout time.Duration // default maxHashTime; tests set less
+	resolver *net.Resolver // nil means the system's; tests set their own
+	control  etcd.Control  // see etcd.Options
 }
 
 // Round is the result of one round of questions: the answers and the verdict.
@@ -98,7 +97,6 @@ type Observer struct {
 func New(o Options) (*Observer, error) {
 	o.LocalTimeout = cmp.Or(o.LocalTimeout, etcd.LocalTimeout)
 	o.LinearizableTimeout = cmp.Or(o.LinearizableTimeout, etcd.LinearizableTimeout)
-	o.hashTimeout = cmp.Or(o.hashTimeout, maxHashTime)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	dialer, err := etcd.NewDialer(etcd.Options{
 		Cluster: o.Cluster, Logger: o.Logger, Resolver: o.resolver, Control: o.control, Handshakes: o.Handshakes,

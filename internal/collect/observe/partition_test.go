@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestPartitions cuts members off from each other, but not from us.
+// TestPartitions cuts a link between members in one direction. TestScenarios cuts both.
 func TestPartitions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -19,27 +19,10 @@ func TestPartitions(t *testing.T) {
 	c := newObserver(t, e.Endpoints())
 	healthy3().check(t, "healthy", judge(t, c))
 
-	_, a, b := leaderOf(t, e)
 	name := func(i int) string { return e.Member(i).Name() }
-	etcdtest.OK(t, e.Isolate(a, etcdtest.Blackhole))
-	expect{
-		"quorum": true, "leader": true, "voters_up": 3, "voters_confirmed": 2, "tolerance": 0, "split_leaders": false,
-		"up " + name(a): true, "confirmed " + name(a): false, "partition " + name(a): true, "partition " + name(b): false,
-	}.check(t, "follower isolated", judge(t, c))
-	e.Heal()
-	eventuallyHealthy(t, c)
-
-	etcdtest.OK(t, e.Partition([][]int{{0}, {1}, {2}}, etcdtest.Blackhole))
-	expect{
-		"quorum": false, "leader": false, "voters": 3, "voters_up": 3, "voters_confirmed": 0, "tolerance": -2, "stale": true,
-		"partition m0": true, "partition m1": true, "partition m2": true, "split_leaders": false,
-	}.check(t, "1|1|1", judge(t, c))
-	e.Heal()
-	eventuallyHealthy(t, c)
-
 	l, a, _ := leaderOf(t, e)
 	etcdtest.OK(t, e.CutOneWay(l, a, etcdtest.Blackhole))
-	etcdtest.Eventually(t, 20*time.Second, "a follower that receives nothing to be suspected", func() bool {
+	etcdtest.Eventually(t, startsWithin, "a follower that receives nothing to be suspected", func() bool {
 		v := judge(t, c)
 		expect{"quorum": true, "split_leaders": false, "voters": 3}.check(t, "one way cut", v)
 		return facts(v)["partition "+name(a)] == true
@@ -73,7 +56,9 @@ func TestAlarmDisarmedDuringAPartition(t *testing.T) {
 	_, a, _ := leaderOf(t, e)
 	etcdtest.OK(t, e.Isolate(a, etcdtest.Cut))
 	etcdtest.OK(t, e.DisarmNoSpace(t.Context()))
-	etcdtest.Eventually(t, 20*time.Second, "the other follower has applied it", func() bool { return facts(judge(t, c))["NOSPACE m0"] == false })
+	etcdtest.Eventually(t, startsWithin, "the other follower has applied it", func() bool {
+		return facts(judge(t, c))["NOSPACE m0"] == false
+	})
 	for range 2 {
 		expect{
 			"NOSPACE m0": false, "NOSPACE m1": false, "NOSPACE m2": false, "quorum": true, "confirmed " + e.Member(a).Name(): false,

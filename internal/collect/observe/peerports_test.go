@@ -5,42 +5,50 @@ import (
 	"fmt"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestPeerPortsAreTriedOnlyInTrouble(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{Members: 3})
-	c := newObserver(t, e.Endpoints(), func(o *Options) { o.Cluster.DiscoverMembers = true })
-
-	await := func(what string, always bool, want map[cluster.Reason]int) {
-		t.Helper()
-		etcdtest.Eventually(t, startsWithin, what, func() bool {
-			v := judge(t, c)
-			c.TryPeerPorts(&v, always)
-
-			got := map[cluster.Reason]int{}
-			for _, p := range c.PeerPorts(&v) {
-				got[cmp.Or(p.Failure, &cluster.Failure{Reason: "open"}).Reason]++
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 3)
+		tellAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
+			for _, m := range r.Members {
+				m.PeerURLs = m.ClientURLs // Any port will do that closes with its member.
 			}
-			return fmt.Sprint(got) == fmt.Sprint(want)
-		})
-	}
+		}})
+		c := newObserver(t, f.Endpoints(), func(o *Options) { o.Cluster.DiscoverMembers = true })
 
-	eventuallyHealthy(t, c)
-	await("all ports are open", true, map[cluster.Reason]int{"open": 3})
+		await := func(what string, always bool, want map[cluster.Reason]int) {
+			t.Helper()
+			etcdtest.Eventually(t, startsWithin, what, func() bool {
+				v := judge(t, c)
+				c.TryPeerPorts(&v, always)
 
-	etcdtest.OK(t, e.Member(2).Kill())
-	v := judge(t, c)
-	if ports := c.PeerPorts(&v); len(ports) != 2 {
-		t.Errorf("the port of a member that was killed since still counts: %+v", ports)
-	}
-	await("one port is closed", false, map[cluster.Reason]int{"open": 2, cluster.ReasonRefused: 1})
+				got := map[cluster.Reason]int{}
+				for _, p := range c.PeerPorts(&v) {
+					got[cmp.Or(p.Failure, &cluster.Failure{Reason: "open"}).Reason]++
+				}
+				return fmt.Sprint(got) == fmt.Sprint(want)
+			})
+		}
 
-	etcdtest.OK(t, e.Member(2).Restart(t.Context()))
-	eventuallyHealthy(t, c)
-	await("no port is tried", false, nil)
+		eventuallyHealthy(t, c)
+		await("all ports are open", true, map[cluster.Reason]int{"open": 3})
+
+		f.Server(2).Kill()
+		v := judge(t, c)
+		if ports := c.PeerPorts(&v); len(ports) != 2 {
+			t.Errorf("the port of a member that was killed since still counts: %+v", ports)
+		}
+		await("one port is closed", false, map[cluster.Reason]int{"open": 2, cluster.ReasonRefused: 1})
+
+		f.Server(2).Restart()
+		eventuallyHealthy(t, c)
+		await("no port is tried", false, nil)
+	})
 }

@@ -12,7 +12,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -54,12 +53,6 @@ func (s *samples) times(m *etcdtest.Member, op string) []time.Time {
 	return slices.Clone(s.at[probed{cluster.ID(m.ID()), op}])
 }
 
-func (s *samples) failures(m *etcdtest.Member, op string) []cluster.Reason {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.failed[probed{cluster.ID(m.ID()), op}])
-}
-
 // total returns the number of samples of that kind, and of all failures.
 func (s *samples) total(op string) (taken, failed int) {
 	s.mu.Lock()
@@ -96,20 +89,17 @@ var often = ProbeOptions{Interval: 2 * time.Second, Samples: 10, Key: "/etcd-mon
 
 const slot = 200 * ms
 
+// What probes cost real members, and leave in them. For their timing, see TestProbeSchedule.
 func TestProbes(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	t.Run("budget", func(t *testing.T) { probeBudget(t, e) })
-	t.Run("configured only", func(t *testing.T) { probeConfigured(t, e) })
-	t.Run("beside scrapes", func(t *testing.T) { probesBesideScrapes(t, e) })
 	t.Run("write", func(t *testing.T) { writeProbe(t, e) })
-	t.Run("frozen", func(t *testing.T) { probeFrozen(t, e) })
-	t.Run("without a quorum", func(t *testing.T) { probeWithoutQuorum(t, e) }) // leaves one member running
 }
 
-// probeBudget: each member gets exactly one read of each kind per slot, spread
-// over time, and nothing is written.
+// probeBudget: each member gets at most one read of each kind per slot, and
+// nothing is written.
 func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	const turns = 20
 	c := newObserver(t, e.Endpoints())
@@ -168,39 +158,10 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 			if most := int(took/slot) + 1; len(at) > most {
 				t.Errorf("%s: %d samples of %s in %v, want at most %d", m.Name(), len(at), op, took, most)
 			}
-			if gap := median(gaps(at)); gap < slot*9/10 {
-				t.Errorf("%s: half of the samples of %s came within %v of each other", m.Name(), op, gap)
-			}
 		}
-	}
-	one, other := s.times(e.Member(0), OpReadSerializable), s.times(e.Member(1), OpReadSerializable)
-	if d := median(distances(one, other)); d < slot/3/2 {
-		t.Errorf("half of the samples of one member came within %v of one of another", d)
 	}
 	if after := stateOf(t, e); after != state {
 		t.Errorf("probes that only read changed %+v to %+v", state, after)
-	}
-}
-
-// probeConfigured: of three known members, only the one with a configured
-// endpoint is probed.
-func probeConfigured(t *testing.T, e *etcdtest.Cluster) {
-	c := newObserver(t, e.Endpoints()[1:2])
-	etcdtest.Eventually(t, startsWithin, "all members are found", func() bool {
-		judge(t, c)
-		return len(c.targets()) == 3
-	})
-	o := often
-	o.ConfiguredOnly = true
-	s, stop := probe(t, c, o)
-	etcdtest.Eventually(t, startsWithin, "samples", func() bool {
-		return len(s.times(e.Member(1), OpReadSerializable)) >= 5 && len(s.times(e.Member(1), OpReadLinearizable)) >= 4
-	})
-	stop()
-	for p := range s.at {
-		if p.member != cluster.ID(e.Member(1).ID()) {
-			t.Errorf("%v was probed", p)
-		}
 	}
 }
 
@@ -219,59 +180,6 @@ func stateOf(t *testing.T, e *etcdtest.Cluster) state {
 	leases, err := root.Leases(t.Context())
 	etcdtest.OK(t, err)
 	return state{e.Committed(t), got.Header.Revision, len(leases.Leases)}
-}
-
-func gaps(at []time.Time) []time.Duration {
-	slices.SortFunc(at, time.Time.Compare)
-	var between []time.Duration
-	for i := range at[1:] {
-		between = append(between, at[i+1].Sub(at[i]))
-	}
-	return between
-}
-
-// distances returns, for each time in one, the distance to the nearest of the
-// others.
-func distances(one, others []time.Time) []time.Duration {
-	var all []time.Duration
-	for _, a := range one {
-		nearest := time.Hour
-		for _, b := range others {
-			nearest = min(nearest, a.Sub(b).Abs())
-		}
-		all = append(all, nearest)
-	}
-	return all
-}
-
-func median(d []time.Duration) time.Duration {
-	if len(d) == 0 {
-		return 0
-	}
-	slices.Sort(d)
-	return d[len(d)/2]
-}
-
-// probesBesideScrapes: if rounds confirm every member more often than the probes
-// would, no linearizable probes are sent. Serializable ones still are.
-func probesBesideScrapes(t *testing.T, e *etcdtest.Cluster) {
-	c := newObserver(t, e.Endpoints())
-	wantHealthy(t, c, 3)
-	s, stop := probe(t, c, often)
-
-	// On a busy machine, rounds may leave a slot without a sample, and then a probe is right.
-	uncovered, previous := 0, time.Now()
-	etcdtest.Eventually(t, startsWithin, "thirty serializable samples", func() bool {
-		began := time.Now()
-		wantHealthy(t, c, 3)
-		uncovered, previous = uncovered+int(time.Since(previous)/slot), began
-		n, _ := s.total(OpReadSerializable)
-		return n >= 30
-	})
-	stop()
-	if n, _ := s.total(OpReadLinearizable); n > 5+3*uncovered {
-		t.Errorf("%d linearizable probes, although rounds provided the samples of all but %d slots", n, uncovered)
-	}
 }
 
 // writeProbe: the budget of writes is for the whole cluster. A single key is
@@ -344,82 +252,5 @@ func wantOneKey(t *testing.T, events clientv3.WatchChan, writes int) {
 		case <-time.After(startsWithin):
 			t.Fatal("the key is not deleted")
 		}
-	}
-}
-
-// probeFrozen: a member that hangs does not delay the others or reduce their
-// samples. Its own probes fail with the right reason, and no calls queue up.
-func probeFrozen(t *testing.T, e *etcdtest.Cluster) {
-	c := newObserver(t, e.Endpoints(), func(o *Options) { o.LocalTimeout, o.LinearizableTimeout = time.Second, time.Second })
-	wantHealthy(t, c, 3)
-	frozen, other := e.Member(1), e.Member(2)
-	etcdtest.OK(t, frozen.Freeze())
-	sent := c.Dialer().Calls()["KV/Range"]
-	s, stop := probe(t, c, often)
-	etcdtest.Eventually(t, startsWithin, "failures of the frozen member and samples of another, of both kinds", func() bool {
-		return len(s.failures(frozen, OpReadSerializable)) >= 12 && len(s.failures(frozen, OpReadLinearizable)) >= 12 &&
-			len(s.times(other, OpReadSerializable)) >= 6 && len(s.times(other, OpReadLinearizable)) >= 6
-	})
-	stop()
-	etcdtest.OK(t, frozen.Thaw())
-	for _, op := range Ops[:2] {
-		for _, reason := range s.failures(frozen, op) {
-			if reason != cluster.ReasonTimeout {
-				t.Errorf("%s of the frozen member failed because of %s", op, reason)
-			}
-		}
-		if n := len(s.times(frozen, op)); n != 0 {
-			t.Errorf("%d samples of %s of a member that does not answer", n, op)
-		}
-		at := s.times(other, op)
-		if gap := median(gaps(at)); gap > 2*slot {
-			t.Errorf("the others got %d samples of %s, half of them %v or more apart", len(at), op, gap)
-		}
-	}
-	taken, failed := 0, 0
-	for _, op := range Ops[:2] {
-		n, f := s.total(op)
-		taken, failed = taken+n, f
-	}
-	// One call of each kind may have been running at the end.
-	if n := int(c.Dialer().Calls()["KV/Range"] - sent); n > taken+failed+6 {
-		t.Errorf("%d calls for %d samples and %d failures", n, taken, failed)
-	}
-	eventuallyHealthy(t, c)
-}
-
-// probeWithoutQuorum: the survivor still serves serializable reads, and nothing
-// else. Stopping the probes cancels the calls that wait for a quorum.
-func probeWithoutQuorum(t *testing.T, e *etcdtest.Cluster) {
-	c := newObserver(t, e.Endpoints()[:1])
-	wantHealthy(t, c, 3)
-	survivor := e.Member(0)
-	for _, m := range e.Members()[1:] {
-		etcdtest.OK(t, m.Kill())
-	}
-	s, stop := probe(t, c, often)
-	etcdtest.Eventually(t, startsWithin, "samples and failures", func() bool {
-		return len(s.times(survivor, OpReadSerializable)) >= 10 && len(s.failures(survivor, OpReadLinearizable)) >= 1 &&
-			len(s.failures(e.Member(1), OpReadSerializable)) >= 1
-	})
-	if n := len(s.times(survivor, OpReadLinearizable)); n != 0 {
-		t.Errorf("%d linearizable samples without a quorum", n)
-	}
-	if got := s.failures(e.Member(1), OpReadSerializable)[0]; got != cluster.ReasonRefused {
-		t.Errorf("the probe of a killed member failed because of %s", got)
-	}
-	ended := time.Now()
-	stop()
-	if took := time.Since(ended); took > etcd.LocalTimeout {
-		t.Errorf("the probes took %v to end", took)
-	}
-	_, failed := s.total("")
-	sent := c.Dialer().Calls()
-	judge(t, c) // takes long enough for further probes to be due
-	if _, now := s.total(""); now != failed {
-		t.Errorf("%d failures after the end", now-failed)
-	}
-	if more := c.Dialer().Calls()["KV/Range"] - sent["KV/Range"]; more > 5 {
-		t.Errorf("%d reads after the end, of one round", more)
 	}
 }

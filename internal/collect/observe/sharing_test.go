@@ -11,9 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // A caller with a short deadline gets the answers so far, and does not shorten
@@ -122,32 +121,36 @@ func cost(c *fake.Cluster, before map[string]int) map[string]int {
 // In a healthy cluster, a round costs each member one Status and one read, and
 // the whole cluster one member list.
 func TestSteadyStateCost(t *testing.T) {
-	const rounds = 20
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	wantHealthy(t, c, 3)
-	before := f.Calls()
-	for range rounds {
+	simulated.Run(t, func(t *testing.T) {
+		const rounds = 20
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
 		wantHealthy(t, c, 3)
-	}
-	want := map[string]int{"Maintenance/Status": 3 * rounds, "KV/Range": 3 * rounds, "Cluster/MemberList": rounds}
-	if got := cost(f, before); !maps.Equal(got, want) {
-		t.Errorf("%d rounds cost %v, want %v", rounds, got, want)
-	}
+		before := f.Calls()
+		for range rounds {
+			wantHealthy(t, c, 3)
+		}
+		want := map[string]int{"Maintenance/Status": 3 * rounds, "KV/Range": 3 * rounds, "Cluster/MemberList": rounds}
+		if got := cost(f, before); !maps.Equal(got, want) {
+			t.Errorf("%d rounds cost %v, want %v", rounds, got, want)
+		}
+	})
 }
 
 // Members that were found through the configured one do not cost more than that
 // either.
 func TestSteadyStateCostOfDiscovered(t *testing.T) {
-	f := fake.New(t, 5)
-	c := newObserver(t, f.Endpoints()[:1])
-	wantHealthy(t, c, 5)
-	before := f.Calls()
-	wantHealthy(t, c, 5)
-	want := map[string]int{"Maintenance/Status": 5, "KV/Range": 5, "Cluster/MemberList": 1}
-	if got := cost(f, before); !maps.Equal(got, want) {
-		t.Errorf("a round cost %v, want %v", got, want)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 5)
+		c := newObserver(t, f.Endpoints()[:1])
+		wantHealthy(t, c, 5)
+		before := f.Calls()
+		wantHealthy(t, c, 5)
+		want := map[string]int{"Maintenance/Status": 5, "KV/Range": 5, "Cluster/MemberList": 1}
+		if got := cost(f, before); !maps.Equal(got, want) {
+			t.Errorf("a round cost %v, want %v", got, want)
+		}
+	})
 }
 
 // The calls of a round after an election. If all members report the new leader
@@ -181,7 +184,7 @@ func TestCostOfAnElection(t *testing.T) {
 			}
 		}, []int{again, first}},
 	} {
-		t.Run(name, func(t *testing.T) {
+		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			c := newObserver(t, f.Endpoints())
 			wantHealthy(t, c, 3)
@@ -200,86 +203,91 @@ func TestCostOfAnElection(t *testing.T) {
 // Twenty concurrent scrapers share their rounds, and each still gets one that
 // started after its request.
 func TestManyScrapersCostLittle(t *testing.T) {
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{Delay: 20 * ms})
-	}
-	wantHealthy(t, c, 3)
-	before, rounds := f.Calls(), c.Rounds()
-	var wg sync.WaitGroup
-	for range 20 {
-		wg.Go(func() {
-			for range 10 {
-				came := time.Now()
-				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-				o := c.Observe(ctx)
-				cancel()
-				if o.Start.Before(came) || !healthy(o.Verdict, 3) {
-					t.Errorf("the caller that came at %v got the round of %v: %s", came, o.Start, summary(o.Verdict))
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{Delay: 20 * ms})
+		}
+		wantHealthy(t, c, 3)
+		before, rounds := f.Calls(), c.Rounds()
+		var wg sync.WaitGroup
+		for range 20 {
+			wg.Go(func() {
+				for range 10 {
+					came := time.Now()
+					ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+					o := c.Observe(ctx)
+					cancel()
+					if o.Start.Before(came) || !healthy(o.Verdict, 3) {
+						t.Errorf("the caller that came at %v got the round of %v: %s", came, o.Start, summary(o.Verdict))
+					}
 				}
-			}
-		})
-	}
-	wg.Wait()
-	n := int(c.Rounds() - rounds)
-	if n > 60 {
-		t.Errorf("200 scrapes of 20 scrapers took %d rounds", n)
-	}
-	want := map[string]int{"Maintenance/Status": 3 * n, "KV/Range": 3 * n, "Cluster/MemberList": n}
-	if got := cost(f, before); !maps.Equal(got, want) {
-		t.Errorf("%d rounds cost %v, want %v", n, got, want)
-	}
+			})
+		}
+		wg.Wait()
+		n := int(c.Rounds() - rounds)
+		if n > 21 { // A caller waits for at most one round before its own.
+			t.Errorf("200 scrapes of 20 scrapers took %d rounds", n)
+		}
+		want := map[string]int{"Maintenance/Status": 3 * n, "KV/Range": 3 * n, "Cluster/MemberList": n}
+		if got := cost(f, before); !maps.Equal(got, want) {
+			t.Errorf("%d rounds cost %v, want %v", n, got, want)
+		}
+	})
 }
 
 // Two scrapers that alternate cannot share rounds, and cost no more than one
 // round each.
 func TestOffsetScrapersCostOneRoundEach(t *testing.T) {
-	const turns = 10
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	wantHealthy(t, c, 3)
-	before := f.Calls()
-	for range turns {
-		for range 2 {
-			wantHealthy(t, c, 3)
+	simulated.Run(t, func(t *testing.T) {
+		const turns = 10
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
+		wantHealthy(t, c, 3)
+		before := f.Calls()
+		for range turns {
+			for range 2 {
+				wantHealthy(t, c, 3)
+			}
 		}
-	}
-	want := map[string]int{"Maintenance/Status": 6 * turns, "KV/Range": 6 * turns, "Cluster/MemberList": 2 * turns}
-	if got := cost(f, before); !maps.Equal(got, want) {
-		t.Errorf("%d scrapes cost %v, want %v", 2*turns, got, want)
-	}
+		want := map[string]int{"Maintenance/Status": 6 * turns, "KV/Range": 6 * turns, "Cluster/MemberList": 2 * turns}
+		if got := cost(f, before); !maps.Equal(got, want) {
+			t.Errorf("%d scrapes cost %v, want %v", 2*turns, got, want)
+		}
+	})
 }
 
 // A scrape with a short timeout reports what each member has answered so far, and
 // for a silent one how long it has been waiting.
 func TestPartialObservation(t *testing.T) {
-	f := fake.New(t, 3)
-	c := newObserver(t, f.Endpoints())
-	wantHealthy(t, c, 3)
-	f.Server(2).Tell(fake.Script{Before: fake.Silent})
-	ctx, cancel := context.WithTimeout(t.Context(), 300*ms)
-	defer cancel()
-	full := make(chan Round)
-	early := make(chan Round)
-	before := f.Server(2).Calls()["KV/Range"]
-	go func() { early <- c.Observe(ctx) }()
-	etcdtest.Eventually(t, 5*time.Second, "the round begins", func() bool { return f.Server(2).Calls()["KV/Range"] > before })
-	go func() { full <- c.Observe(context.WithoutCancel(ctx)) }()
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		c := newObserver(t, f.Endpoints())
+		wantHealthy(t, c, 3)
+		f.Server(2).Tell(fake.Script{Before: fake.Silent})
+		ctx, cancel := context.WithTimeout(t.Context(), 300*ms)
+		defer cancel()
+		full := make(chan Round)
+		early := make(chan Round)
+		go func() { early <- c.Observe(ctx) }()
+		elapse(trip)
+		go func() { full <- c.Observe(context.WithoutCancel(ctx)) }()
 
-	o := <-early
-	a := o.Answers[2]
-	if a.StatusFailure == nil || a.StatusFailure.Reason != cluster.ReasonTimeout || a.Read.Failure.Reason != cluster.ReasonTimeout {
-		t.Fatalf("the silent member: %+v", a)
-	}
-	if after := a.StatusFailure.After; after < 200*ms || after > o.End.Sub(o.Start) {
-		t.Errorf("it waited %v of %v", after, o.End.Sub(o.Start))
-	}
-	v := o.Verdict
-	if v.VotersUp != cluster.Known(2) || v.HasQuorum != cluster.Known(true) {
-		t.Errorf("after 300ms: %s", summary(v))
-	}
-	if v := (<-full).Verdict; v.VotersConfirmed != cluster.Known(2) || v.Took < etcd.LocalTimeout {
-		t.Errorf("the caller that could wait: %s", summary(v))
-	}
+		o := <-early
+		a := o.Answers[2]
+		if a.StatusFailure == nil || a.StatusFailure.Reason != cluster.ReasonTimeout || a.Read.Failure.Reason != cluster.ReasonTimeout {
+			t.Fatalf("the silent member: %+v", a)
+		}
+		if after := a.StatusFailure.After; after != 300*ms || after != o.End.Sub(o.Start) {
+			t.Errorf("it waited %v of %v", after, o.End.Sub(o.Start))
+		}
+		v := o.Verdict
+		if v.VotersUp != cluster.Known(2) || v.HasQuorum != cluster.Known(true) {
+			t.Errorf("after 300ms: %s", summary(v))
+		}
+		if v := (<-full).Verdict; v.VotersConfirmed != cluster.Known(2) || v.Took != silence {
+			t.Errorf("the caller that could wait: %s", summary(v))
+		}
+	})
 }

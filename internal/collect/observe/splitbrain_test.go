@@ -3,7 +3,6 @@ package observe
 import (
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -138,7 +137,7 @@ func TestCaughtUpFromSnapshot(t *testing.T) {
 	writers.Wait()
 	e.Heal()
 	var v cluster.Verdict
-	etcdtest.Eventually(t, 20*time.Second, "all members to serve reads", func() bool {
+	etcdtest.Eventually(t, startsWithin, "all members to serve reads", func() bool {
 		v = judge(t, c)
 		return v.VotersConfirmed.V == 3
 	})

@@ -12,7 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // balancer is a TCP load balancer that sends each connection to the next server.
@@ -24,16 +24,16 @@ type balancer struct {
 	open []net.Conn
 }
 
-func newBalancer(t *testing.T, f *fake.Cluster) *balancer {
+func newBalancer(t *testing.T, urls ...string) *balancer {
 	t.Helper()
 	b := &balancer{}
 	b.url = fake.TCP(t, func(in net.Conn) {
 		b.mu.Lock()
 		b.turn++
-		to := f.Endpoints()[b.turn%len(f.Endpoints())]
+		to := urls[b.turn%len(urls)]
 		b.open = append(b.open, in)
 		b.mu.Unlock()
-		out, err := net.Dial("tcp", strings.TrimPrefix(to, "http://"))
+		out, err := simulated.Dial(t, strings.TrimPrefix(to, "http://"))
 		if err != nil {
 			return
 		}
@@ -60,37 +60,39 @@ func (b *balancer) drop() {
 // TestSteadyBehindALoadBalancer: from the first round on, nothing that is known of the
 // members depends on which of them answers, and an alarm is seen through any of them.
 func TestSteadyBehindALoadBalancer(t *testing.T) {
-	f := fake.New(t, 5)
-	var nowhere []string
-	for range f.Servers() {
-		nowhere = append(nowhere, "http://"+freeport.For(t))
-	}
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{
-			List: func(r *pb.MemberListResponse) {
-				for i, m := range r.Members {
-					m.ClientURLs = nowhere[i : i+1]
-				}
-			},
-			Status: func(r *pb.StatusResponse) { r.Errors = []string{"memberID:40962 alarm:NOSPACE "} },
-		})
-	}
-	b := newBalancer(t, f)
-	c := newObserver(t, []string{b.url})
-	var first []string
-	for range 7 {
-		v := judge(t, c)
-		expect{
-			"quorum": true, "leader": true, "voters": 5, "members": 5, "up fake-0": nil, "up fake-1": nil, "up fake-2": nil,
-			"up fake-3": nil, "up fake-4": nil, "NOSPACE fake-2": true, "NOSPACE fake-1": false,
-		}.check(t, "behind the load balancer", v)
-		known := slices.Sorted(maps.Keys(facts(v)))
-		if first == nil {
-			first = known
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 5)
+		var nowhere []string
+		for range f.Servers() {
+			nowhere = append(nowhere, deadEndpoint(t))
 		}
-		if !slices.Equal(known, first) {
-			t.Errorf("known are %v, before %v", known, first)
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{
+				List: func(r *pb.MemberListResponse) {
+					for i, m := range r.Members {
+						m.ClientURLs = nowhere[i : i+1]
+					}
+				},
+				Status: func(r *pb.StatusResponse) { r.Errors = []string{"memberID:40962 alarm:NOSPACE "} },
+			})
 		}
-		b.drop()
-	}
+		b := newBalancer(t, f.Endpoints()...)
+		c := newObserver(t, []string{b.url})
+		var first []string
+		for range 7 {
+			v := judge(t, c)
+			expect{
+				"quorum": true, "leader": true, "voters": 5, "members": 5, "up fake-0": nil, "up fake-1": nil, "up fake-2": nil,
+				"up fake-3": nil, "up fake-4": nil, "NOSPACE fake-2": true, "NOSPACE fake-1": false,
+			}.check(t, "behind the load balancer", v)
+			known := slices.Sorted(maps.Keys(facts(v)))
+			if first == nil {
+				first = known
+			}
+			if !slices.Equal(known, first) {
+				t.Errorf("known are %v, before %v", known, first)
+			}
+			b.drop()
+		}
+	})
 }

@@ -14,11 +14,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// startsWithin is how long a member may take to start on a busy machine.
-const startsWithin = 30 * time.Second
+// startsWithin is the one deadline for anything that real members must do, such as to start.
+const startsWithin = time.Minute
 
 // files sets the TLS files of an Observer.
 func files(f config.TLS) func(*Options) {
@@ -67,29 +68,30 @@ func expired() time.Time { return time.Now().Add(-time.Minute) }
 // Members that serve TLS and advertise http are found all the same, and never contacted without
 // TLS.
 func TestAdvertisesHTTP(t *testing.T) {
-	t.Parallel()
-	ca := newCA(t, "ca")
-	pair := issue(t, ca, etcdtest.Cert{Name: "server", Hosts: []string{"127.0.0.1"}})
-	served, err := ca.Config(pair)
-	etcdtest.OK(t, err)
-	f := fake.New(t, 3)
-	for _, s := range f.Servers() {
-		s.Secure(served)
-	}
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
-			for _, m := range r.Members {
-				m.ClientURLs = []string{strings.Replace(m.ClientURLs[0], "https://", "http://", 1)}
-			}
-		}})
-	}
-	c := newObserver(t, f.Endpoints()[:1], files(config.TLS{CAFile: ca.File}))
-	expect{"quorum": true, "voters_up": 3, "tolerance": 1}.check(t, "advertised with http", judge(t, c))
-	for _, m := range c.Members() {
-		if !etcd.Secure(m.URL) {
-			t.Errorf("a member is queried at %s", m.URL)
+	simulated.Run(t, func(t *testing.T) {
+		ca := newCA(t, "ca")
+		pair := issue(t, ca, etcdtest.Cert{Name: "server", Hosts: []string{"127.0.0.1"}})
+		served, err := ca.Config(pair)
+		etcdtest.OK(t, err)
+		f := fake.New(t, 3)
+		for _, s := range f.Servers() {
+			s.Secure(served)
 		}
-	}
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+				for _, m := range r.Members {
+					m.ClientURLs = []string{strings.Replace(m.ClientURLs[0], "https://", "http://", 1)}
+				}
+			}})
+		}
+		c := newObserver(t, f.Endpoints()[:1], files(config.TLS{CAFile: ca.File}))
+		expect{"quorum": true, "voters_up": 3, "tolerance": 1}.check(t, "advertised with http", judge(t, c))
+		for _, m := range c.Members() {
+			if !etcd.Secure(m.URL) {
+				t.Errorf("a member is queried at %s", m.URL)
+			}
+		}
+	})
 }
 
 // A cluster that requires client certificates serves clients that have one.

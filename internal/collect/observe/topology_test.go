@@ -3,10 +3,7 @@ package observe
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -37,7 +34,7 @@ func whileObserved(t *testing.T, c *Observer, when string, want func(*testing.T,
 		do(t.Context())
 		select {
 		case <-first: // do can be faster than a round
-		case <-time.After(10 * time.Second):
+		case <-time.After(startsWithin):
 		}
 	}()
 	looks := 0
@@ -60,151 +57,138 @@ func whileObserved(t *testing.T, c *Observer, when string, want func(*testing.T,
 // addresses of their own private network. That these do not answer must not count
 // against any member.
 func TestBehindALoadBalancer(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	inside := [][]string{}
-	for i := range 5 {
-		address := silent(t).Addr().String() // packets are dropped on the way
-		if i%2 > 0 {
-			address = "10.255.255.1:0"
-		}
-		inside = append(inside, []string{"--advertise-client-urls=http://" + address})
-	}
-	e := etcdtest.New(t, etcdtest.Options{Members: 5, MemberFlags: inside})
-	gateway, err := e.Gateway(t.Context())
-	etcdtest.OK(t, err)
-	c := newObserver(t, []string{"http://" + gateway})
-	outside := expect{
-		"quorum": true, "leader": true, "voters": 5, "voters_up": nil, "voters_confirmed": nil, "tolerance": nil, "stale": false,
-		"members": 5, "unstarted": 0, "split_leaders": false, "split_ids": false,
-	}
-	judge(t, c) // tries the advertised addresses
-	for turn := range 2 {
-		for range 5 {
-			v := judge(t, c)
-			outside.check(t, "behind the load balancer", v)
-			if n := asked(c); n != 1 {
-				t.Errorf("a round queries %d endpoints, although only one has ever answered", n)
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 5)
+		inside := map[int]string{}
+		for i := range 5 {
+			inside[i] = "http://" + silent(t).Addr().String() // packets are dropped on the way
+			if i%2 > 0 {
+				inside[i] = deadEndpoint(t)
 			}
-			for _, m := range v.Members {
-				if m.Up.OK && !m.Up.V {
-					t.Errorf("%s is down", m.Label)
+		}
+		advertiseFake(f, inside)
+		c := newObserver(t, []string{newBalancer(t, f.Endpoints()...).url})
+		outside := expect{
+			"quorum": true, "leader": true, "voters": 5, "voters_up": nil, "voters_confirmed": nil, "tolerance": nil, "stale": false,
+			"members": 5, "unstarted": 0, "split_leaders": false, "split_ids": false,
+		}
+		judge(t, c) // tries the advertised addresses
+		for turn := range 2 {
+			for range 5 {
+				v := judge(t, c)
+				outside.check(t, "behind the load balancer", v)
+				if n := asked(c); n != 1 {
+					t.Errorf("a round queries %d endpoints, although only one has ever answered", n)
+				}
+				for _, m := range v.Members {
+					if m.Up.OK && !m.Up.V {
+						t.Errorf("%s is down", m.Label)
+					}
 				}
 			}
+			if turn == 0 { // next, another member is behind it
+				st, _ := c.current()[0].Status(t.Context())
+				f.Server(int(uint64(st.MemberID) - f.Server(0).ID)).Kill()
+				etcdtest.Eventually(t, 20*time.Second, "a member answers through the load balancer", func() bool {
+					v := judge(t, c)
+					return v.HasQuorum.V && !v.MembershipStale.V
+				})
+			}
 		}
-		if turn == 0 { // next, another member is behind it
-			etcdtest.OK(t, e.Member(behind(t, e, c)).Kill())
-			etcdtest.Eventually(t, 20*time.Second, "a member answers through the gateway", func() bool {
-				v := judge(t, c)
-				return v.HasQuorum.V && !v.MembershipStale.V
-			})
-		}
-	}
+	})
 }
 
 // TestSevenMembers: seven members stand three failures, and not a fourth one.
 func TestSevenMembers(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{Members: 7})
-	c := newObserver(t, e.Endpoints()[:1])
-	etcdtest.Eventually(t, 30*time.Second, "seven confirmed voters", func() bool {
-		return judge(t, c).VotersConfirmed == cluster.Known(7)
-	})
-	for dead := range 4 {
-		expect{
-			"quorum": true, "voters": 7, "members": 7, "voters_up": 7 - dead, "tolerance": 3 - dead,
-			"split_ids": false, "split_leaders": false, "stale": false,
-		}.check(t, fmt.Sprintf("%d of seven are dead", dead), judge(t, c))
-		etcdtest.OK(t, e.Member(6-dead).Kill())
-		if dead < 3 {
-			_, err := e.WaitLeader(t.Context())
-			etcdtest.OK(t, err)
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 7)
+		c := newObserver(t, f.Endpoints()[:1])
+		wantHealthy(t, c, 7)
+		for dead := range 4 {
+			expect{
+				"quorum": true, "voters": 7, "members": 7, "voters_up": 7 - dead, "tolerance": 3 - dead,
+				"split_ids": false, "split_leaders": false, "stale": false,
+			}.check(t, fmt.Sprintf("%d of seven are dead", dead), judge(t, c))
+			f.Server(6 - dead).Kill()
 		}
-	}
-	expect{"quorum": false, "voters": 7, "voters_up": 3, "voters_confirmed": 0, "split_leaders": false}.
-		check(t, "four of seven are dead", judge(t, c))
+		expect{"quorum": false, "voters": 7, "voters_up": 3, "voters_confirmed": 0, "split_leaders": false}.
+			check(t, "four of seven are dead", judge(t, c))
+	})
 }
 
 // TestOneNameForAllMembers: all members advertise the same name, which is also
 // the configured one. It leads to one of them, and does not show the state of the
 // others.
 func TestOneNameForAllMembers(t *testing.T) {
-	f := fake.New(t, 3)
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
-			for _, m := range r.Members {
-				m.ClientURLs = []string{f.Endpoints()[0]}
-			}
-		}})
-	}
-	c := newObserver(t, f.Endpoints()[:1])
-	for range 3 {
-		v := judge(t, c)
-		expect{"quorum": true, "voters": 3, "voters_up": nil, "tolerance": nil, "up fake-0": true, "up fake-1": nil, "up fake-2": nil}.
-			check(t, "one name", v)
-		if len(v.Failed) > 0 || len(learned(c)) > 0 {
-			t.Errorf("failures %+v, learned %v", v.Failed, learned(c))
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+				for _, m := range r.Members {
+					m.ClientURLs = []string{f.Endpoints()[0]}
+				}
+			}})
 		}
-	}
+		c := newObserver(t, f.Endpoints()[:1])
+		for range 3 {
+			v := judge(t, c)
+			expect{"quorum": true, "voters": 3, "voters_up": nil, "tolerance": nil, "up fake-0": true, "up fake-1": nil, "up fake-2": nil}.
+				check(t, "one name", v)
+			if len(v.Failed) > 0 || len(learned(c)) > 0 {
+				t.Errorf("failures %+v, learned %v", v.Failed, learned(c))
+			}
+		}
+	})
 }
 
 // TestSharedAddress: each member advertises its own address and that of a load balancer, which is
 // also the configured one. Each member is queried at its own.
 func TestSharedAddress(t *testing.T) {
-	t.Parallel()
-	f := fake.New(t, 3)
-	var turn atomic.Uint64
-	balancer := fake.TCP(t, func(in net.Conn) {
-		out, err := net.Dial("tcp", cluster.HostPort(f.Endpoints()[turn.Add(1)%3]))
-		if err != nil {
-			return // the test is over
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		balancer := newBalancer(t, f.Endpoints()...).url
+		for _, s := range f.Servers() {
+			s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
+				for _, m := range r.Members {
+					m.ClientURLs = append(m.ClientURLs, balancer)
+				}
+			}})
 		}
-		go func() {
-			_, _ = io.Copy(out, in)
-			_ = out.Close()
-		}()
-		_, _ = io.Copy(in, out)
+		c := newObserver(t, []string{balancer})
+		expect{"quorum": true, "voters": 3, "voters_up": 3, "tolerance": 1}.check(t, "behind the load balancer", judge(t, c))
+		var used []string
+		for _, m := range c.Members() {
+			used = append(used, m.URL)
+		}
+		if slices.Sort(used); !slices.Equal(used, slices.Sorted(slices.Values(f.Endpoints()))) {
+			t.Errorf("the members are queried at %q, not at %q", used, f.Endpoints())
+		}
 	})
-	for _, s := range f.Servers() {
-		s.Tell(fake.Script{List: func(r *pb.MemberListResponse) {
-			for _, m := range r.Members {
-				m.ClientURLs = append(m.ClientURLs, balancer)
-			}
-		}})
-	}
-	c := newObserver(t, []string{balancer})
-	expect{"quorum": true, "voters": 3, "voters_up": 3, "tolerance": 1}.check(t, "behind the load balancer", judge(t, c))
-	var used []string
-	for _, m := range c.Members() {
-		used = append(used, m.URL)
-	}
-	if slices.Sort(used); !slices.Equal(used, slices.Sorted(slices.Values(f.Endpoints()))) {
-		t.Errorf("the members are queried at %q, not at %q", used, f.Endpoints())
-	}
 }
 
 // TestEachCallBalanced: a proxy sends each call to the next member. There is a
 // quorum, and no time series may alternate between members.
 func TestEachCallBalanced(t *testing.T) {
-	f := fake.New(t, 3)
-	var calls atomic.Uint64
-	next := func(h *pb.ResponseHeader) { h.MemberId = f.Server(int(calls.Add(1) % 3)).ID }
-	f.Server(0).Tell(fake.Script{
-		Status: func(r *pb.StatusResponse) { next(r.Header) },
-		Range:  func(_ *pb.RangeRequest, r *pb.RangeResponse) { next(r.Header) },
+	simulated.Run(t, func(t *testing.T) {
+		f := fake.New(t, 3)
+		var calls atomic.Uint64
+		next := func(h *pb.ResponseHeader) { h.MemberId = f.Server(int(calls.Add(1) % 3)).ID }
+		f.Server(0).Tell(fake.Script{
+			Status: func(r *pb.StatusResponse) { next(r.Header) },
+			Range:  func(_ *pb.RangeRequest, r *pb.RangeResponse) { next(r.Header) },
+		})
+		c := newObserver(t, f.Endpoints()[:1], func(o *Options) { o.Cluster.DiscoverMembers = false })
+		etcdtest.Eventually(t, 10*time.Second, "the proxy is recognized", func() bool {
+			judge(t, c)
+			return c.current()[0].isScattered()
+		})
+		for range 10 {
+			expect{
+				"quorum": true, "voters": 3, "voters_up": nil, "tolerance": nil, "members": 3, "split_leaders": false,
+				"up fake-0": nil, "up fake-1": nil, "up fake-2": nil,
+			}.check(t, "each call balanced", judge(t, c))
+		}
 	})
-	c := newObserver(t, f.Endpoints()[:1], func(o *Options) { o.Cluster.DiscoverMembers = false })
-	etcdtest.Eventually(t, 10*time.Second, "the proxy is recognized", func() bool {
-		judge(t, c)
-		return c.current()[0].isScattered()
-	})
-	for range 10 {
-		expect{
-			"quorum": true, "voters": 3, "voters_up": nil, "tolerance": nil, "members": 3, "split_leaders": false,
-			"up fake-0": nil, "up fake-1": nil, "up fake-2": nil,
-		}.check(t, "each call balanced", judge(t, c))
-	}
 }
 
 func (e *endpoint) isScattered() bool {
@@ -273,32 +257,34 @@ func TestReplacedWhileWatched(t *testing.T) {
 // TestMovedWhileWatched: a member gets another address, and nothing answers at the
 // configured one any more.
 func TestMovedWhileWatched(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
-	c := newObserver(t, e.Endpoints())
-	healthy3().check(t, "healthy", judge(t, c))
-	for range 2 {
-		url := "http://" + freeport.For(t)
-		etcdtest.OK(t, e.Member(2).Kill())
-		etcdtest.OK(t, e.Member(2).Launch("--listen-client-urls="+url, "--advertise-client-urls="+url))
-		eventuallyHealthy(t, c)
-		for range 5 {
-			start := time.Now()
-			v := judge(t, c)
-			healthy3().check(t, "moved to "+url, v)
-			if len(v.Members) != 3 || len(v.Failed) != 1 || v.Took > time.Second {
-				t.Errorf("%d members, %v, failures %+v", len(v.Members), time.Since(start), v.Failed)
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 3)
+		c := newObserver(t, f.Endpoints())
+		healthy3().check(t, "healthy", judge(t, c))
+		m2 := f.Server(2)
+		for range 2 {
+			m2.Kill()
+			m2 = newFake(t, 3).Server(2) // It has the same IDs.
+			url := m2.URL
+			advertiseFake(f, map[int]string{2: url})
+			eventuallyHealthy(t, c)
+			for range 5 {
+				v := judge(t, c)
+				healthy3().check(t, "moved to "+url, v)
+				if len(v.Members) != 3 || len(v.Failed) != 1 || v.Took != trip {
+					t.Errorf("%d members, %v, failures %+v", len(v.Members), v.Took, v.Failed)
+				}
 			}
 		}
-	}
-	etcdtest.OK(t, e.Member(2).Kill())
-	expect{"up m2": false, "voters_up": 2, "tolerance": 0, "configured m2": true}.check(t, "killed", judge(t, c))
-	etcdtest.OK(t, e.Member(2).Restart(t.Context())) // at its old address
-	eventuallyHealthy(t, c)
-	if n := len(learned(c)); n > 0 {
-		t.Errorf("%d endpoints were learned, although all members answer at the configured ones", n)
-	}
+		m2.Kill()
+		expect{"up m2": false, "voters_up": 2, "tolerance": 0, "configured m2": true}.check(t, "killed", judge(t, c))
+		f.Server(2).Restart() // at its old address
+		advertiseFake(f, nil)
+		eventuallyHealthy(t, c)
+		if n := len(learned(c)); n > 0 {
+			t.Errorf("%d endpoints were learned, although all members answer at the configured ones", n)
+		}
+	})
 }
 
 // TestRollingRestartUnderLoad: members are restarted one after the other, with an
@@ -348,27 +334,15 @@ func TestDistantMembers(t *testing.T) {
 // which no member advertises. A monitor that starts while the quorum is lost must
 // notice by itself that the other members should be reachable from here.
 func TestRestartWithoutAQuorumBesideAMember(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	e := etcdtest.New(t, etcdtest.Options{})
-	survivor := strings.TrimPrefix(e.Endpoints()[0], "http://")
-	beside := fake.TCP(t, func(in net.Conn) {
-		out, err := net.Dial("tcp", survivor)
-		if err != nil {
-			return
-		}
-		defer out.Close()
-		go func() {
-			_, _ = io.Copy(out, in)
-			_ = out.Close()
-		}()
-		_, _ = io.Copy(in, out)
-	})
-	etcdtest.OK(t, e.Member(1).Kill())
-	etcdtest.OK(t, e.Member(2).Kill())
-	c := newObserver(t, []string{beside})
-	etcdtest.Eventually(t, 30*time.Second, "the quorum is reported as lost", func() bool {
-		v := judge(t, c)
-		return v.HasQuorum.OK && !v.HasQuorum.V
+	simulated.Run(t, func(t *testing.T) {
+		f := newFake(t, 3)
+		beside := newBalancer(t, f.Server(0).URL).url
+		f.Server(1).Kill()
+		f.Server(2).Kill()
+		c := newObserver(t, []string{beside})
+		etcdtest.Eventually(t, 30*time.Second, "the quorum is reported as lost", func() bool {
+			v := judge(t, c)
+			return v.HasQuorum.OK && !v.HasQuorum.V
+		})
 	})
 }
