@@ -48,7 +48,7 @@ func resident(t *testing.T, program, endpoint, engine string, ops int) (peak flo
 // TestBenchmarkMemory: latencies are kept in histograms, so ten times as many
 // operations need no more memory.
 func TestBenchmarkMemory(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // It reads as fast as it can.
 	c, program := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}), buildtest.Program(t, buildtest.Exporter)
 	few := resident(t, program, c.Member(0).Endpoint(), "h2", 10_000)
 	many := resident(t, program, c.Member(0).Endpoint(), "h2", 100_000)

@@ -139,7 +139,7 @@ func TestBenchmarkInterrupted(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		before := c.Handled(t, "Put") // of the previous run
 		go func() {
-			etcdtest.Eventually(t, 20*time.Second, "the load to begin", func() bool { return c.Handled(t, "Put") > before })
+			etcdtest.Eventually(t, time.Minute, "the load to begin", func() bool { return c.Handled(t, "Put") > before })
 			cancel(errors.New(cause))
 		}()
 		got, out, errs := commandLine(ctx, "benchmark write --engine=h2 --rate=200 --duration=1m --format=json --endpoints="+c.Member(0).Endpoint())

@@ -16,7 +16,7 @@ import (
 func command(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	code = runContext(t.Context(), args, &out, &errs)
+	code = runContext(onNetwork(t), args, &out, &errs)
 	return code, out.String(), errs.String()
 }
 

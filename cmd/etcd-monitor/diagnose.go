@@ -85,7 +85,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	}
 
 	// The members' metrics are read three times, the last time well before the end.
-	monitor, err := startFleet(file, f.cluster, f.duration*2/5, hosts)
+	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
 		return err
 	}
@@ -204,10 +204,16 @@ func healthError(reports []diagnose.Report) error {
 	return nil
 }
 
+// networkKey is the key of a config.Network in the context of a command. No flag can name one,
+// and tests need it to run a whole command line on simulated time.
+type networkKey struct{}
+
 // startFleet starts to monitor the configured clusters, or one of them, with short intervals, as
 // it is only for a short time. interval is that of the members' own metrics. The caller must
 // call Stop.
-func startFleet(file *config.File, only string, interval time.Duration, hosts map[string]*onHost) (*fleet.Fleet, error) {
+func startFleet(
+	ctx context.Context, file *config.File, only string, interval time.Duration, hosts map[string]*onHost,
+) (*fleet.Fleet, error) {
 	settings := app.SettingsOf(file, map[string]bool{"digest": true})
 	if only != "" {
 		c, err := cli.SelectCluster(settings.Clusters, only)
@@ -215,6 +221,12 @@ func startFleet(file *config.File, only string, interval time.Duration, hosts ma
 			return nil, cli.UsageError(err)
 		}
 		settings.Clusters = []config.Cluster{c}
+	}
+
+	if network, ok := ctx.Value(networkKey{}).(config.Network); ok {
+		for i := range settings.Clusters {
+			settings.Clusters[i].Network = network
+		}
 	}
 
 	options := settings.Watch

@@ -14,6 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -56,27 +58,29 @@ func TestALogShowsWhyAMemberIsDown(t *testing.T) {
 }
 
 func TestBadLogsFailBeforeTheObservation(t *testing.T) {
-	dir := t.TempDir()
-	other, two := filepath.Join(dir, "other.log"), filepath.Join(dir, "two.yaml")
-	etcdtest.OK(t, os.WriteFile(other, []byte("hello\n"), 0o600))
-	at := "http://127.0.0.1:" + freePort(t)
-	etcdtest.OK(t, os.WriteFile(two, []byte("clusters:\n- {name: a, endpoints: ['"+at+"']}\n- {name: b, endpoints: ['"+at+"']}\n"), 0o600))
+	simulated.Run(t, func(t *testing.T) {
+		dir := t.TempDir()
+		other, two := filepath.Join(dir, "other.log"), filepath.Join(dir, "two.yaml")
+		etcdtest.OK(t, os.WriteFile(other, []byte("hello\n"), 0o600))
+		at := fake.New(t, 1).Server(0).URL
+		etcdtest.OK(t, os.WriteFile(two, []byte("clusters:\n- {name: a, endpoints: ['"+at+"']}\n- {name: b, endpoints: ['"+at+"']}\n"), 0o600))
 
-	for _, c := range []struct {
-		args, want string
-		code       int
-	}{
-		{args: "--endpoints=" + at + " --log=absent.log", want: "absent.log: no such file", code: 1},
-		{args: "--endpoints=" + at + " --log=" + other, want: "has no line of etcd", code: 1},
-		{args: "--endpoints=" + at + " --log=" + other + " --log=" + other, want: "named twice", code: 2},
-		{args: "--config.file=" + two + " --log=" + other, want: "--log is for one cluster", code: 2},
-		{args: "--config.file=" + two + " --cluster=b --log=" + other, want: "has no line of etcd", code: 1},
-	} {
-		var out, errs bytes.Buffer
-		began := time.Now()
-		code := runContext(t.Context(), strings.Fields("diagnose --duration=1m "+c.args), &out, &errs)
-		if code != c.code || !strings.Contains(errs.String(), c.want) || time.Since(began) > 30*time.Second {
-			t.Errorf("%s: exit %d: %s", c.args, code, &errs)
+		for _, c := range []struct {
+			args, want string
+			code       int
+		}{
+			{args: "--endpoints=" + at + " --log=absent.log", want: "absent.log: no such file", code: 1},
+			{args: "--endpoints=" + at + " --log=" + other, want: "has no line of etcd", code: 1},
+			{args: "--endpoints=" + at + " --log=" + other + " --log=" + other, want: "named twice", code: 2},
+			{args: "--config.file=" + two + " --log=" + other, want: "--log is for one cluster", code: 2},
+			{args: "--config.file=" + two + " --cluster=b --log=" + other, want: "has no line of etcd", code: 1},
+		} {
+			var out, errs bytes.Buffer
+			began := time.Now()
+			code := runContext(onNetwork(t), strings.Fields("diagnose --duration=1m "+c.args), &out, &errs)
+			if code != c.code || !strings.Contains(errs.String(), c.want) || time.Since(began) != 0 {
+				t.Errorf("%s: exit %d: %s", c.args, code, &errs)
+			}
 		}
-	}
+	})
 }

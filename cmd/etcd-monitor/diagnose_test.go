@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,14 +18,18 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // anySpeed keeps a busy machine, on which members are really slow, from changing the verdict.
+// TestDiagnoseSpeed has the default thresholds.
 const anySpeed = " --max-latency-ms=60000 --threshold.backend-commit-p99-seconds=1m" +
 	" --threshold.wal-fsync-p99-seconds-warning=30s --threshold.wal-fsync-p99-seconds-critical=1m"
 
@@ -34,7 +40,11 @@ func diagnosis(t *testing.T, code int, args string, want ...string) string {
 	if !strings.Contains(args, "--duration") {
 		args += " --duration=2s"
 	}
-	got := runContext(t.Context(), append([]string{"diagnose"}, strings.Fields(args+anySpeed)...), &out, &errs)
+	if simulated.Network(t) == nil {
+		args += anySpeed
+	}
+
+	got := runContext(onNetwork(t), append([]string{"diagnose"}, strings.Fields(args)...), &out, &errs)
 	t.Logf("exit %d\n%s%s", got, &errs, &out)
 	if got != code {
 		t.Errorf("exit %d, want %d", got, code)
@@ -73,6 +83,74 @@ func TestDiagnose(t *testing.T) {
 	}
 	if r := reports.Clusters[0]; r.Reasons[0].Code != "quorum_lost" || !strings.Contains(r.NextFailure, "until one more voting member is back") || len(r.Unreachable) != 2 {
 		t.Errorf("%+v", r)
+	}
+}
+
+// TestDiagnoseSpeed: with the default thresholds, there is a finding about speed only if the members are slow.
+func TestDiagnoseSpeed(t *testing.T) {
+	const ms = time.Millisecond
+	for name, test := range map[string]struct {
+		delay, fsync, commit time.Duration
+		code                 int
+		findings             []string
+	}{
+		"fast":     {fsync: ms, commit: ms},
+		"ordinary": {delay: 20 * ms, fsync: 8 * ms, commit: 16 * ms},
+
+		"slow network": {delay: 150 * ms, fsync: ms, commit: ms, findings: []string{"slow_network"}},
+		"slow reads":   {delay: 300 * ms, fsync: ms, commit: ms, code: exitDegraded, findings: []string{"reads_slow", "slow_network"}},
+		"slow syncs":   {fsync: 600 * ms, commit: ms, code: exitUnhealthy, findings: []string{"slow_disk", "wal_fsync_slow"}},
+		"slow commits": {fsync: ms, commit: 400 * ms, code: exitDegraded, findings: []string{"backend_commit_slow", "slow_disk"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				c := fake.New(t, 3)
+				for _, s := range c.Servers() {
+					s.Tell(fake.Script{Delay: test.delay})
+				}
+				go exposeDisk(t.Context(), c, test.fsync, test.commit)
+
+				var reports struct{ Clusters []diagnose.Report }
+				out := diagnosis(t, test.code, "--format=json --duration=5s --endpoints="+strings.Join(c.Endpoints(), ","))
+				etcdtest.OK(t, json.Unmarshal([]byte(out), &reports))
+
+				r := reports.Clusters[0]
+				var got []string
+				for _, f := range r.Findings {
+					got = append(got, string(f.ID))
+				}
+				slices.Sort(got)
+				if got = slices.Compact(got); !slices.Equal(got, test.findings) {
+					t.Errorf("findings %q, want %q", got, test.findings)
+				}
+				if test.findings == nil && len(r.Reasons)+len(r.Causes)+len(r.BlindSpots) > 0 {
+					t.Errorf("reasons %+v, causes %+v, blind spots %+v", r.Reasons, r.Causes, r.BlindSpots)
+				}
+			})
+		})
+	}
+}
+
+// exposeDisk adds 50 syncs and commits per second to the members' metrics, in etcd's buckets, until ctx ends.
+func exposeDisk(ctx context.Context, c *fake.Cluster, fsync, commit time.Duration) {
+	for count := 0; ctx.Err() == nil; count += 5 {
+		var text strings.Builder
+		text.WriteString("# TYPE etcd_server_id gauge\netcd_server_id{server_id=\"0\"} 1\n")
+		for what, took := range map[string]time.Duration{"wal_fsync": fsync, "backend_commit": commit} {
+			name, within := "etcd_disk_"+what+"_duration_seconds", 0
+			fmt.Fprintf(&text, "# TYPE %s histogram\n", name)
+			for bound := time.Millisecond; bound < 10*time.Second; bound *= 2 {
+				if took <= bound {
+					within = count
+				}
+				fmt.Fprintf(&text, "%s_bucket{le=\"%g\"} %d\n", name, bound.Seconds(), within)
+			}
+			fmt.Fprintf(&text, "%[1]s_bucket{le=\"+Inf\"} %[2]d\n%[1]s_count %[2]d\n", name, count)
+			fmt.Fprintf(&text, "%s_sum %g\n", name, float64(count)*took.Seconds())
+		}
+
+		c.Expose(text.String())
+		background.Sleep(ctx, 100*time.Millisecond)
 	}
 }
 
@@ -118,7 +196,9 @@ func TestDiagnoseExpired(t *testing.T) {
 
 // There is a report even if no endpoint responds.
 func TestDiagnoseNothing(t *testing.T) {
-	diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing listens on that port")
+	simulated.Run(t, func(t *testing.T) {
+		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing listens on that port")
+	})
 }
 
 // The second member of a cluster was added and never started, which costs the quorum.

@@ -96,7 +96,7 @@ func withStoppedPeers(ctx context.Context, file *config.File, hosts map[string]*
 		return file
 	}
 
-	monitor, err := startFleet(file, "", time.Minute, hosts)
+	monitor, err := startFleet(ctx, file, "", time.Minute, hosts)
 	if err != nil {
 		return file // The caller gets the same error.
 	}

@@ -191,6 +191,7 @@ func warningsOf(t *testing.T, command, flag string) string {
 
 // TestEveryFlagHasAnEffectOrAWarning gives each command each of its flags, and those of its parent.
 func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
+	suite.Rules(t) // It computes for ten seconds.
 	t.Chdir(t.TempDir())
 	t.Setenv("ETCDCTL_ENDPOINTS", "127.0.0.1:1")
 	app, verbs := newApp(io.Discard, io.Discard)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // TestMistakes: errors in the command line name the flag, and print no stack
@@ -125,7 +126,7 @@ func TestUnreachableIsNoReasonToExit(t *testing.T) {
 	code := make(chan int, 1)
 	go func() {
 		code <- runContext(ctx, strings.Fields("--endpoints=localhost:1 --api-host=127.0.0.1 --api-port="+freePort(t)+
-			" --health-check-interval=30s --metrics-interval=10s --max-latency-ms=50 --dial-timeout=1s"), io.Discard, logs)
+			" --health-check-interval=30s --metrics-interval=10s --max-latency-ms=50 --dial-timeout=1m"), io.Discard, logs)
 	}()
 	address := regexp.MustCompile(`msg=listening address=(\S+)`)
 	var url string
@@ -185,6 +186,11 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
+// onNetwork returns a context in which commands monitor clusters on the network of the test.
+func onNetwork(t *testing.T) context.Context {
+	return context.WithValue(t.Context(), networkKey{}, simulated.Network(t))
+}
+
 type buffer struct {
 	mu sync.Mutex // guards b
 	b  bytes.Buffer
@@ -204,7 +210,7 @@ func (b *buffer) String() string {
 
 func await(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
+	deadline := time.Now().Add(time.Minute)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !cond() {

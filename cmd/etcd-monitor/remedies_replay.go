@@ -72,7 +72,7 @@ func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, 
 		return err
 	}
 
-	monitor, err := startFleet(c, r.cluster, time.Second, nil)
+	monitor, err := startFleet(ctx, c, r.cluster, time.Second, nil)
 	if err != nil {
 		return err
 	}

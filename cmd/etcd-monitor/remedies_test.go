@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -22,41 +23,60 @@ import (
 // a cluster that cannot be reached now.
 func TestRemediesTest(t *testing.T) {
 	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		file, _ := withFragmentedHistory(t)
+		code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
+		if code != exitUntested || !strings.Contains(errs, "cluster east: could not test nospace, slow_leader, learner") {
+			t.Fatalf("exit %d, %s", code, errs)
+		}
+		for _, want := range []string{
+			"  east: Policy fragmentation would defragment, because reclaimable is 0.49 (reclaimable > 0.3)\n",
+			"not then: m1 runs etcd of an unknown version: It is not known whether this version can be defragmented safely.\n",
+			"\neast: 1 proposal in 121 points of history from ",
+			"  The history covers only 2h1m of these 5h.\n",
+			"  The cluster does not answer now",
+			"  fragmentation: 1 proposal in 2h1m\n",
+			"  nospace: not tested\n    for 2h1m: the history has no events of that time, so alarms are unknown\n",
+		} {
+			if !strings.Contains(out, want) {
+				t.Errorf("lacks %q:\n%s", want, out)
+			}
+		}
+
+		code, out, _ = command(t, "remedies", "test", "--config.file="+file, "--from=1m")
+		if code != exitUntested || !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
+			t.Error(out)
+		}
+		for args, want := range map[string]string{
+			"--from=1h --to=2h": "--from must be before --to", "--from=yesterday": "is neither a time such as", "--cluster=west": "there is no cluster",
+		} {
+			code, _, errs := command(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...)
+			if code != cli.ExitUsage || !strings.Contains(errs, want) {
+				t.Errorf("%s: exit %d, %s", args, code, errs)
+			}
+		}
+	})
+}
+
+// TestRemediesTestFromPipe: the configuration can come from a pipe, which can be read only once.
+func TestRemediesTestFromPipe(t *testing.T) {
+	suite.Integration(t)
+	_, text := withFragmentedHistory(t)
+	got := runAs(t, os.Environ(), text, "etcd-monitor", "remedies", "test", "--config.file=/dev/stdin", "--from=5h")
+	if !strings.Contains(got.out, "\neast: 1 proposal in ") {
+		t.Errorf("%+v", got)
+	}
+}
+
+// withFragmentedHistory returns a configuration file, and its text, whose history began three hours ago.
+func withFragmentedHistory(t *testing.T) (file, text string) {
+	t.Helper()
 	dir := t.TempDir()
 	database, file := filepath.Join(dir, "history.db"), filepath.Join(dir, "monitor.yml")
-	text := "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: " + database + "}\n"
+	text = "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: " + database + "}\n"
 	write(t, file, text)
 	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
-	code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
-	if code != exitUntested || !strings.Contains(errs, "cluster east: could not test nospace, slow_leader, learner") {
-		t.Fatalf("exit %d, %s", code, errs)
-	}
-	for _, want := range []string{
-		"  east: Policy fragmentation would defragment, because reclaimable is 0.49 (reclaimable > 0.3)\n",
-		"not then: m1 runs etcd of an unknown version: It is not known whether this version can be defragmented safely.\n",
-		"\neast: 1 proposal in 121 points of history from ",
-		"  The history covers only 2h1m of these 5h.\n",
-		"  The cluster does not answer now",
-		"  fragmentation: 1 proposal in 2h1m\n",
-		"  nospace: not tested\n    for 2h1m: the history has no events of that time, so alarms are unknown\n",
-	} {
-		if !strings.Contains(out, want) {
-			t.Errorf("lacks %q:\n%s", want, out)
-		}
-	}
-	if got := runAs(t, os.Environ(), text, "etcd-monitor", "remedies", "test", "--config.file=/dev/stdin", "--from=5h"); !strings.Contains(got.out, "\neast: 1 proposal in ") {
-		t.Errorf("with the configuration from a pipe, which can be read only once: %+v", got)
-	}
-	if code, out, _ := command(t, "remedies", "test", "--config.file="+file, "--from=1m"); code != exitUntested || !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
-		t.Error(out)
-	}
-	for args, want := range map[string]string{
-		"--from=1h --to=2h": "--from must be before --to", "--from=yesterday": "is neither a time such as", "--cluster=west": "there is no cluster",
-	} {
-		if code, _, errs := command(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...); code != cli.ExitUsage || !strings.Contains(errs, want) {
-			t.Errorf("%s: exit %d, %s", args, code, errs)
-		}
-	}
+	return file, text
 }
 
 // TestRemediesTestOfOwnPolicies: no policy is dropped without a word, although remediation is off.
@@ -74,15 +94,17 @@ func TestRemediesTestOfOwnPolicies(t *testing.T) {
 		`{name: database, labels: {env: prod}}`:          {exitUntested, "the policy database applies to no cluster"},
 	} {
 		t.Run(policy, func(t *testing.T) {
-			t.Parallel()
-			file := filepath.Join(t.TempDir(), "monitor.yml")
-			write(t, file, "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\nremediation: {policies: ["+others+policy+"]}\n")
-			remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+			simulated.Run(t, func(t *testing.T) {
+				file := filepath.Join(t.TempDir(), "monitor.yml")
+				write(t, file, "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\n"+
+					"remediation: {policies: ["+others+policy+"]}\n")
+				remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 
-			code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
-			if code != c.code || !strings.Contains(out+errs, c.want) || code != cli.ExitOK && strings.Contains(out, "0 proposals") {
-				t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
-			}
+				code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
+				if code != c.code || !strings.Contains(out+errs, c.want) || code != cli.ExitOK && strings.Contains(out, "0 proposals") {
+					t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
+				}
+			})
 		})
 	}
 }

@@ -41,7 +41,7 @@ func addTop(a *kingpin.Application) verb {
 			}
 		}
 
-		monitor, err := startFleet(file, "", 5*time.Second, hosts)
+		monitor, err := startFleet(ctx, file, "", 5*time.Second, hosts)
 		if err != nil {
 			return err
 		}

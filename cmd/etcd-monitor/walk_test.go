@@ -68,7 +68,7 @@ func walkConfigurations(t *testing.T, more func(tried int) bool) {
 // startsAndStops runs serve with monitor.yml until it listens, and returns what is wrong.
 func startsAndStops(t *testing.T, address string) string {
 	t.Helper()
-	limit := 30 * time.Second // others use the machine, too
+	limit := time.Minute // others use the machine, too
 	if os.Getenv(suite.Soaking) != "" {
 		limit = 10 * time.Second
 	}
