@@ -138,55 +138,57 @@ func TestBatchEndsWithItsLastScrape(t *testing.T) {
 // TestManyScrapesAreAnswered: 500 concurrent scrapes, most of which are never
 // read, need only a few observations and encodings in total.
 func TestManyScrapesAreAnswered(t *testing.T) {
-	sc := scenarios()[0]
-	const scrapes = 500
-	var observed atomic.Int32
-	release := make(chan struct{})
-	time.AfterFunc(time.Second, func() { close(release) }) // the round that all have waited for ends
-	var compressed atomic.Int32
-	h := sc.exporter(t).Handler(HandlerOptions{
-		Source: func(context.Context) []fleet.View {
-			observed.Add(1)
-			<-release
-			return sc.views
-		},
-		Coding: func(r *http.Request) (string, func(io.Writer) io.WriteCloser) {
-			return r.Header.Get("Accept-Encoding"), func(w io.Writer) io.WriteCloser {
-				compressed.Add(1)
-				return unclosed{w}
-			}
-		},
-	})
-	gate := make(chan struct{})
-	var wg sync.WaitGroup
-	var reading sync.WaitGroup
-	same := make([]*byte, scrapes)
-	for i := range scrapes {
-		reading.Add(1)
-		wg.Go(func() {
-			r := httptest.NewRequest(http.MethodGet, "/metrics", http.NoBody)
-			r.Header.Set("Accept-Encoding", "gzip")
-			w := &stalled{ResponseRecorder: httptest.NewRecorder(), gate: gate, began: reading.Done}
-			h.ServeHTTP(w, r)
-			same[i] = w.first
-			if w.Code != http.StatusOK || !bytes.Contains(w.Body.Bytes(), []byte("etcd_monitor_cluster_up")) {
-				t.Errorf("scrape %d: %d, %d bytes", i, w.Code, w.Body.Len())
-			}
+	synctest.Test(t, func(t *testing.T) {
+		sc := scenarios()[0]
+		const scrapes = 500
+		var observed atomic.Int32
+		release := make(chan struct{})
+		time.AfterFunc(time.Second, func() { close(release) }) // the round that all have waited for ends
+		var compressed atomic.Int32
+		h := sc.exporter(t).Handler(HandlerOptions{
+			Source: func(context.Context) []fleet.View {
+				observed.Add(1)
+				<-release
+				return sc.views
+			},
+			Coding: func(r *http.Request) (string, func(io.Writer) io.WriteCloser) {
+				return r.Header.Get("Accept-Encoding"), func(w io.Writer) io.WriteCloser {
+					compressed.Add(1)
+					return unclosed{w}
+				}
+			},
 		})
-	}
-	reading.Wait() // all responses have begun, but none is being read
-	close(gate)
-	wg.Wait()
-	if n := observed.Load(); n > scrapes/5 {
-		t.Errorf("%d concurrent scrapes: observed %d times", scrapes, n)
-	}
-	distinct := map[*byte]bool{}
-	for _, b := range same {
-		distinct[b] = true
-	}
-	if n := int(compressed.Load()); n != len(distinct) || n > scrapes/5 {
-		t.Errorf("%d concurrent scrapes: compressed %d times, %d different responses", scrapes, n, len(distinct))
-	}
+		gate := make(chan struct{})
+		var wg sync.WaitGroup
+		var reading sync.WaitGroup
+		same := make([]*byte, scrapes)
+		for i := range scrapes {
+			reading.Add(1)
+			wg.Go(func() {
+				r := httptest.NewRequest(http.MethodGet, "/metrics", http.NoBody)
+				r.Header.Set("Accept-Encoding", "gzip")
+				w := &stalled{ResponseRecorder: httptest.NewRecorder(), gate: gate, began: reading.Done}
+				h.ServeHTTP(w, r)
+				same[i] = w.first
+				if w.Code != http.StatusOK || !bytes.Contains(w.Body.Bytes(), []byte("etcd_monitor_cluster_up")) {
+					t.Errorf("scrape %d: %d, %d bytes", i, w.Code, w.Body.Len())
+				}
+			})
+		}
+		reading.Wait() // all responses have begun, but none is being read
+		close(gate)
+		wg.Wait()
+		if n := observed.Load(); n > 2 {
+			t.Errorf("%d concurrent scrapes: observed %d times", scrapes, n)
+		}
+		distinct := map[*byte]bool{}
+		for _, b := range same {
+			distinct[b] = true
+		}
+		if n := int(compressed.Load()); n != len(distinct) || n > 2 {
+			t.Errorf("%d concurrent scrapes: compressed %d times, %d different responses", scrapes, n, len(distinct))
+		}
+	})
 }
 
 // unclosed is a writer whose Close does nothing.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
@@ -58,22 +59,24 @@ func TestScrapeTime(t *testing.T) {
 // TestSourceGetsTheDeadline: the observation ends in time for Prometheus'
 // scrape timeout.
 func TestSourceGetsTheDeadline(t *testing.T) {
-	e, err := New(Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var left time.Duration
-	h := e.Handler(HandlerOptions{Source: func(ctx context.Context) []fleet.View {
-		deadline, _ := ctx.Deadline()
-		left = time.Until(deadline)
-		return nil
-	}})
-	if resp, _ := get(t, h, http.Header{"X-Prometheus-Scrape-Timeout-Seconds": {"4"}}); resp.StatusCode != http.StatusOK {
-		t.Errorf("status %s", resp.Status)
-	}
-	if left <= 0 || left > 3750*time.Millisecond {
-		t.Errorf("of 4 s, %s are left for the observation, want 3.75 s", left)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		e, err := New(Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var left time.Duration
+		h := e.Handler(HandlerOptions{Source: func(ctx context.Context) []fleet.View {
+			deadline, _ := ctx.Deadline()
+			left = time.Until(deadline)
+			return nil
+		}})
+		if resp, _ := get(t, h, http.Header{"X-Prometheus-Scrape-Timeout-Seconds": {"4"}}); resp.StatusCode != http.StatusOK {
+			t.Errorf("status %s", resp.Status)
+		}
+		if left != 3750*time.Millisecond {
+			t.Errorf("of 4 s, %s are left for the observation, want 3.75 s", left)
+		}
+	})
 }
 
 // TestOneTarget: a handler for one cluster shows only that cluster, without

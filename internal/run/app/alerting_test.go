@@ -26,7 +26,7 @@ import (
 )
 
 // pace is the speed of an alerting test. The bundled rules wait for minutes and hours. A test
-// divides all durations by a factor, and changes nothing else.
+// divides all durations by a factor, and changes no threshold.
 type pace struct {
 	factor int
 	scrape time.Duration // interval of scrapes, and of evaluations
@@ -81,8 +81,14 @@ func startAlerting(t *testing.T, p pace, clusters map[string]*etcdtest.Cluster) 
 	a.startExporter()
 	address := a.app.Addrs()[0].String()
 	const shipped = "../../../rules"
-	a.am = alerttest.Run(t, buildtest.Tool(t, "alertmanager"),
-		a.sinks.Local(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook"))
+	routes := a.sinks.Local(t, shipped, p.factor, "http://"+address+"/api/v1/alerts/webhook")
+	if p == quick { // Each quiet period waits for the next dead-man's switch, so it comes with every group_interval.
+		text, err := os.ReadFile(routes)
+		etcdtest.OK(t, err)
+		write(t, routes, strings.Replace(string(text), "repeat_interval: 27000ms", "repeat_interval: 3s", 1))
+	}
+	a.am = alerttest.Run(t, buildtest.Tool(t, "alertmanager"), routes)
+
 	dir := t.TempDir()
 	var files []string
 	for _, name := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
@@ -187,9 +193,9 @@ func (a *alerting) logged(limit time.Duration, alert, cluster string, resolved b
 	}
 }
 
-// slow has the alerts about latency and repeated elections. A busy test machine may cause them,
-// so tests of other alerts ignore them.
-func (a *alerting) slow() []string {
+// slow returns the alerts about latency and repeated elections, each as "name cluster". They may be
+// true in clusters that have had a fault. The cluster "" is for alerts about the exporter.
+func (a *alerting) slow(clusters ...string) []string {
 	a.t.Helper()
 	var names []string
 	for _, file := range []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml"} {
@@ -197,7 +203,9 @@ func (a *alerting) slow() []string {
 		etcdtest.OK(a.t, err)
 		for _, m := range regexp.MustCompile(`(?s)- alert: (\w+)\n.*?type: (\w+)`).FindAllStringSubmatch(string(text), -1) {
 			if m[2] == "high_latency" || m[1] == "EtcdMonitorScrapeSlow" || strings.HasSuffix(m[1], "LeaderFlapping") {
-				names = append(names, m[1])
+				for _, cluster := range clusters {
+					names = append(names, m[1]+" "+cluster)
+				}
 			}
 		}
 	}
@@ -207,14 +215,14 @@ func (a *alerting) slow() []string {
 	return names
 }
 
-// nothingElse fails the test for every notification except those of the expected alerts, each
-// as "name cluster", and of the alerts in let.
+// nothingElse fails the test for every notification except those of the expected alerts and of
+// those in let, each as "name cluster".
 func (a *alerting) nothingElse(when string, let []string, expected ...string) {
 	a.t.Helper()
 	seen := map[string]bool{}
 	for _, n := range a.sinks.Notes() {
 		what := n.Alert + " " + n.Cluster
-		if n.Channel == "watchdog" || slices.Contains(expected, what) || slices.Contains(let, n.Alert) || seen[what+n.Channel] {
+		if n.Channel == "watchdog" || slices.Contains(expected, what) || slices.Contains(let, what) || seen[what+n.Channel] {
 			continue
 		}
 		seen[what+n.Channel] = true
@@ -222,7 +230,7 @@ func (a *alerting) nothingElse(when string, let []string, expected ...string) {
 	}
 	for _, c := range a.app.alerts.Changes() {
 		what := c.Labels["alertname"] + " " + c.Labels["cluster"]
-		if !slices.Contains(expected, what) && !slices.Contains(let, c.Labels["alertname"]) && !seen[what] {
+		if !slices.Contains(expected, what) && !slices.Contains(let, what) && !seen[what] {
 			seen[what] = true
 			a.t.Errorf("%s: unexpected alert %s in the console: %s", when, what, c.Annotations["description"])
 		}

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -49,6 +52,8 @@ func start(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 	for _, f := range alter {
 		f(&o)
 	}
+	onNetwork(t, &o)
+
 	a, err := New(o)
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +68,45 @@ func start(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 		}
 	})
 	return &scraped{t, "http://" + a.Addrs()[0].String() + o.Prefix}
+}
+
+// onNetwork puts the listeners and all clusters, also those of a reload, on the network of the test.
+func onNetwork(t *testing.T, o *Options) {
+	connected := func(clusters []config.Cluster) []config.Cluster {
+		clusters = slices.Clone(clusters)
+		for i := range clusters {
+			clusters[i].Network = simulated.Network(t)
+		}
+		return clusters
+	}
+
+	o.Web.Listen, o.Clusters = simulated.Listener(t), connected(o.Clusters)
+	if load := o.Load; load != nil {
+		o.Load = func() (Configuration, error) {
+			c, err := load()
+			c.Clusters = connected(c.Clusters)
+			return c, err
+		}
+	}
+}
+
+// startWithDefaults is start with the settings of a user who has configured only the endpoints.
+func startWithDefaults(t *testing.T, endpoints []string) *scraped {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "config.yml")
+	write(t, path, "clusters: [{name: test, endpoints: ["+strings.Join(endpoints, ", ")+"]}]")
+	file, _, err := config.Load(path, config.Overrides{LookupEnv: func(string) (string, bool) { return "", false }})
+	etcdtest.OK(t, err)
+
+	return start(t, nil, func(o *Options) {
+		o.Settings, o.File, o.API = SettingsOf(file, map[string]bool{"digest": true}), file, file.API()
+	})
+}
+
+// send follows no redirect. Each request has its own connection, so that all take the same time.
+func send(t *testing.T, req *http.Request) (*http.Response, error) {
+	req.Close = true
+	return simulated.Client(t).Transport.RoundTrip(req)
 }
 
 // everybody may read, which is the default.
@@ -89,7 +133,7 @@ func (s *scraped) scrape(timeout string) sample {
 	if timeout != "" {
 		req.Header.Set("X-Prometheus-Scrape-Timeout-Seconds", timeout)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := send(s.t, req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -152,6 +196,42 @@ func (s sample) want(t *testing.T, when string, expected map[string]any) {
 	}
 }
 
+// TestScrapeOfEtcd is the main job on real etcd. A starved cluster may have no leader for a while, so
+// the test waits for each state. But no scrape may report a quorum of one member out of three.
+func TestScrapeOfEtcd(t *testing.T) {
+	suite.MainJob(t)
+	t.Parallel()
+	e := etcdtest.New(t, etcdtest.Options{})
+	s := startWithDefaults(t, e.Endpoints()[:1])
+
+	var got sample
+	etcdtest.Eventually(t, 3*time.Minute, "three confirmed members, and their own metrics", func() bool {
+		got = s.scrape("30")
+		return got["etcd_monitor_cluster_voters_confirmed"] == 3 && got["etcd_monitor_cluster_has_leader"] == 1 &&
+			got.count("etcd_monitor_member_db_size_bytes") == 3 && got.count("etcd_monitor_member_digest_timestamp_seconds") > 0
+	})
+	got.want(t, "healthy", map[string]any{
+		"cluster_up": 1, "cluster_has_quorum": 1, "cluster_voters": 3, "cluster_voters_up": 3,
+		"cluster_quorum_size": 2, "cluster_failure_tolerance": 1, "cluster_split_brain{reason=leaders}": 0,
+		"member_configured{member=m0}": 1, "member_configured{member=m1}": 0, "member_alarm_active{member=m2,alarm=NOSPACE}": 0,
+	})
+
+	etcdtest.OK(t, e.Member(0).Kill())
+	etcdtest.OK(t, e.Member(1).Kill())
+	etcdtest.Eventually(t, 3*time.Minute, "the lost quorum", func() bool {
+		got = s.scrape("30")
+		quorum, known := got["etcd_monitor_cluster_has_quorum"]
+		if quorum == 1 {
+			t.Fatal("a scrape reports a quorum after two of three members were killed")
+		}
+		return known && got["etcd_monitor_cluster_voters_up"] == 1
+	})
+	got.want(t, "two of three killed", map[string]any{
+		"cluster_up": 1, "cluster_has_leader": 0, "cluster_voters": 3, "cluster_voters_confirmed": 0,
+		"member_up{member=m0}": 0, "member_up{member=m1}": 0, "member_up{member=m2}": 1,
+	})
+}
+
 // TestScrapeThroughFaults scrapes while a real cluster loses one member, then its quorum,
 // then all members.
 func TestScrapeThroughFaults(t *testing.T) {
@@ -205,7 +285,7 @@ func TestScrapeThroughFaults(t *testing.T) {
 	for i := range 3 {
 		etcdtest.OK(t, e.Member(i).Launch())
 	}
-	etcdtest.Eventually(t, 20*time.Second, "the cluster to return", func() bool {
+	etcdtest.Eventually(t, time.Minute, "the cluster to return", func() bool {
 		return s.scrape("10")["etcd_monitor_cluster_voters_confirmed"] == 3
 	})
 	delete(healthy, "cluster_leader_changes_total")

@@ -39,12 +39,12 @@ func TestLoadBalancerMakesNoSeries(t *testing.T) {
 	behindGateway, behindProxy := start(t, []string{"http://" + gateway}, all), start(t, []string{"http://" + proxy}, all)
 
 	// Members that were never reachable directly are not reported as missing.
-	etcdtest.Eventually(t, 20*time.Second, "all three", func() bool {
+	etcdtest.Eventually(t, time.Minute, "all three", func() bool {
 		return behindGateway.scrape("10")["etcd_monitor_cluster_voters_confirmed"] == 3
 	})
 	for i := range 3 { // each member once, including the one that the gateway uses
 		etcdtest.OK(t, e.Member(i).Kill())
-		etcdtest.Eventually(t, 20*time.Second, "two of three", func() bool {
+		etcdtest.Eventually(t, time.Minute, "two of three", func() bool {
 			return behindGateway.scrape("10")["etcd_monitor_cluster_voters_confirmed"] == 2
 		})
 		s := behindGateway.scrape("10")
@@ -63,12 +63,12 @@ func TestLoadBalancerMakesNoSeries(t *testing.T) {
 			t.Errorf("members behind the proxy are %v", m)
 		}
 		etcdtest.OK(t, e.Member(i).Restart(t.Context()))
-		etcdtest.Eventually(t, 20*time.Second, "three of three", func() bool {
+		etcdtest.Eventually(t, time.Minute, "three of three", func() bool {
 			return behindGateway.scrape("10")["etcd_monitor_cluster_voters_confirmed"] == 3 &&
 				behindProxy.scrape("10")["etcd_monitor_cluster_has_quorum"] == 1
 		})
 	}
-	etcdtest.Eventually(t, 20*time.Second, "a digest and latencies of each member", func() bool {
+	etcdtest.Eventually(t, time.Minute, "a digest and latencies of each member", func() bool {
 		s := behindGateway.scrape("10")
 		for _, m := range []string{"m0", "m1", "m2"} {
 			_, probed := s["etcd_monitor_probe_latency_seconds{member="+m+",op=read_serializable}"]

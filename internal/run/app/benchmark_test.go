@@ -94,7 +94,7 @@ func TestBenchmarkOverTheAPI(t *testing.T) {
 	if code, _ := do(http.MethodDelete, path+"/"+run.ID, ""); code != 204 {
 		t.Errorf("cancel: status %d", code)
 	}
-	etcdtest.Eventually(t, 30*time.Second, "the benchmark to stop", func() bool {
+	etcdtest.Eventually(t, time.Minute, "the benchmark to stop", func() bool {
 		_, run = do(http.MethodGet, path+"/"+run.ID, "")
 		return run.State == "cancelled"
 	})

@@ -27,7 +27,9 @@ func TestCatalogue(t *testing.T) {
 	for _, f := range catalogue {
 		if f.quick != "" {
 			t.Run(f.quick+"/"+f.name, func(t *testing.T) {
-				t.Parallel()
+				if f.name != "no fault" { // That one allows no slowness, so no other cluster may start beside it.
+					t.Parallel()
+				}
 				f.run(newTrial(t, binary, f.quick, f))
 			})
 		}
@@ -54,6 +56,7 @@ type trial struct {
 	judge
 	e       *etcdtest.Cluster
 	release string
+	syncs   bool // The members wait for the disk of this machine, which may be slow indeed.
 }
 
 // patience is how long a fault or a repair may take to have its effect, on a busy machine.
@@ -76,7 +79,8 @@ func newTrial(t *testing.T, binary, release string, f fault) *trial {
 	}
 	r.judge = judge{t: t, oracle: oracle.Start(t, voters), monitor: &scraped{t, run(t, binary, serve...).url}, binary: binary, diagnose: diagnose}
 
-	r.works("before the fault")
+	r.syncs = o.Fsync || release == "3.4" // That release cannot skip them.
+	r.awaitHealth("before the fault", r.syncs)
 	return r
 }
 
@@ -107,9 +111,15 @@ func (r *trial) until(when string, wrong func() string) {
 	}
 }
 
-// works waits until the oracle succeeds, and no face has anything against the cluster but its
-// speed. Without this, a monitor that never says healthy would pass.
+// works waits for the recovery from a fault, which may have made the cluster slow.
 func (r *trial) works(when string) {
+	r.t.Helper()
+	r.awaitHealth(when, true)
+}
+
+// awaitHealth waits until the oracle succeeds, and no face has anything against the cluster.
+// Without this, a monitor that never says healthy would pass.
+func (r *trial) awaitHealth(when string, mayBeSlow bool) {
 	r.t.Helper()
 	r.until(when, func() string {
 		if err := r.oracle.Check(); err != nil {
@@ -119,7 +129,7 @@ func (r *trial) works(when string) {
 		all := r.observe()
 		for name, f := range all {
 			slow := f.onlySlow || name == "page" && all["API"].onlySlow
-			if !f.healthy && !slow {
+			if !f.healthy && (!slow || !mayBeSlow) {
 				return fmt.Sprintf("a client works, but the faces are %+v", all)
 			}
 		}

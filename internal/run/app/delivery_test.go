@@ -47,13 +47,13 @@ func breakAndMend(t *testing.T, p pace) {
 	one := etcdtest.New(t, etcdtest.Options{})
 	two := etcdtest.New(t, etcdtest.Options{})
 	full := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20})
-	a := startAlerting(t, p, map[string]*etcdtest.Cluster{"one": one, "two": two, "full": full})
+	calm := etcdtest.New(t, etcdtest.Options{Members: 1}) // It has no fault, so no alert about it is ever excused.
+	a := startAlerting(t, p, map[string]*etcdtest.Cluster{"one": one, "two": two, "full": full, "calm": calm})
 
-	slow := a.slow()
 	a.quiet(3 * time.Minute)
-	a.nothingElse("start", slow)
+	a.nothingElse("start", nil)
 	a.restartAll(one)
-	a.nothingElse("rolling restart", slow)
+	a.nothingElse("rolling restart", a.slow("one"))
 
 	leader, err := one.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
@@ -80,6 +80,7 @@ func breakAndMend(t *testing.T, p pace) {
 	a.muted("EtcdServerMemberDown", "one")
 	a.muted("EtcdServerQuorumLost", "two")
 	faults := []string{"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one"}
+	slow := a.slow("one", "two", "full", "")
 	a.nothingElse("faults", slow, faults...)
 
 	etcdtest.OK(t, down.Restart(t.Context()))
@@ -93,7 +94,7 @@ func breakAndMend(t *testing.T, p pace) {
 	a.nothingElse("resolution", slow, faults...)
 	a.oneIncidentEach()
 
-	a.killExporter(took, &fault)
+	a.killExporter(took, &fault, slow)
 }
 
 // restartAll restarts the members one by one, as in an upgrade.
@@ -138,9 +139,9 @@ func (a *alerting) oneIncidentEach() {
 }
 
 // killExporter stops the exporter: this must cause one page, and no alerts about members.
-func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fault *time.Time) {
+func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fault *time.Time, slow []string) {
 	a.t.Helper()
-	before, slow := len(a.sinks.Notes()), a.slow()
+	before := len(a.sinks.Notes())
 	*fault = time.Now()
 	a.stop()
 	took("EtcdMonitorDown", a.notified(a.scaled(12*time.Minute), "EtcdMonitorDown", "", false, "pagerduty", "slack", "email"), monitorWithin)
@@ -149,7 +150,7 @@ func (a *alerting) killExporter(took func(string, time.Time, time.Duration), fau
 	pages := 0
 	for _, n := range a.sinks.Notes()[before:] {
 		switch {
-		case n.Channel == "watchdog", n.Resolved, slices.Contains(slow, n.Alert):
+		case n.Channel == "watchdog", n.Resolved, slices.Contains(slow, n.Alert+" "+n.Cluster):
 		case n.Alert != "EtcdMonitorDown":
 			a.t.Errorf("exporter killed: %s received %s %s: %.600s", n.Channel, n.Alert, n.Cluster, n.Text)
 		case n.Channel == "pagerduty":

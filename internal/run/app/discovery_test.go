@@ -11,6 +11,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -25,58 +27,56 @@ func targets(t *testing.T, file, text string) {
 // scrape on, follows changes within seconds without losing its counters, and keeps the last
 // valid list while the file is invalid.
 func TestTargetsFile(t *testing.T) {
-	suite.Integration(t)
 	t.Parallel()
-	endpoints := etcdtest.Shared(t)
-	file := filepath.Join(t.TempDir(), "targets.yml")
-	list := func(endpoints []string) string {
-		return fmt.Sprintf("- targets: ['%s']\n  labels: {job: etcd}\n", strings.Join(endpoints, "', '"))
-	}
-	targets(t, file, list(endpoints[:2]))
-	c := clusterAt("test", nil)
-	c.TargetsFile, c.DiscoverMembers = file, false
-	log := &lines{}
-	s := start(t, nil, func(o *Options) {
-		o.Clusters = []config.Cluster{c}
-		o.Logger = slog.New(slog.NewTextHandler(log, nil))
-		watch := o.Watch
-		o.Load = func() (Configuration, error) { // changes only the interval
-			watch.HealthInterval += time.Second
-			return Configuration{Settings: Settings{Access: everybody, Clusters: []config.Cluster{c}, Watch: watch}}, nil
+	simulated.Run(t, func(t *testing.T) {
+		endpoints := fake.New(t, 3).Endpoints()
+		file := filepath.Join(t.TempDir(), "targets.yml")
+		list := func(endpoints []string) string {
+			return fmt.Sprintf("- targets: ['%s']\n  labels: {job: etcd}\n", strings.Join(endpoints, "', '"))
 		}
-	})
-	s.scrape("10").want(t, "at first", map[string]any{
-		"cluster_has_quorum": 1, "cluster_voters_up": nil, "cluster_discovery_success{source=file}": 1, "cluster_discovered_endpoints{source=file}": 2,
-		"member_configured{member=m2}": 0,
-	})
-	rounds := s.scrape("10")["etcd_monitor_scrape_rounds_total"]
+		targets(t, file, list(endpoints[:2]))
+		c := clusterAt("test", nil)
+		c.TargetsFile, c.DiscoverMembers = file, false
+		log := &lines{}
+		s := start(t, nil, func(o *Options) {
+			o.Clusters = []config.Cluster{c}
+			o.Logger = slog.New(slog.NewTextHandler(log, nil))
+			watch := o.Watch
+			o.Load = func() (Configuration, error) { // changes only the interval
+				watch.HealthInterval += time.Second
+				return Configuration{Settings: Settings{Access: everybody, Clusters: []config.Cluster{c}, Watch: watch}}, nil
+			}
+		})
+		s.scrape("10").want(t, "at first", map[string]any{
+			"cluster_has_quorum": 1, "cluster_voters_up": nil, "cluster_discovery_success{source=file}": 1, "cluster_discovered_endpoints{source=file}": 2,
+			"member_configured{member=fake-2}": 0,
+		})
+		rounds := s.scrape("10")["etcd_monitor_scrape_rounds_total"]
 
-	targets(t, file, list(endpoints))
-	etcdtest.Eventually(t, 20*time.Second, "the third member", func() bool {
-		return s.scrape("10")["etcd_monitor_cluster_voters_up"] == 3
-	})
-	targets(t, file, "- targets: [")
-	etcdtest.Eventually(t, 20*time.Second, "the invalid file to be reported", func() bool {
-		return s.scrape("10")["etcd_monitor_cluster_discovery_success{source=file}"] == 0
-	})
-	if code, body := s.reload(); code != 200 {
-		t.Errorf("reload with another interval: %d %s", code, body)
-	}
-	s.scrape("10").want(t, "while the file is invalid", map[string]any{
-		"cluster_voters_up": 3, "cluster_discovery_success{source=file}": 0, "cluster_discovered_endpoints{source=file}": 3,
-	})
-	if got := s.scrape("10")["etcd_monitor_scrape_rounds_total"]; got <= rounds {
-		t.Errorf("%v rounds after %v: the monitor was replaced", got, rounds)
-	}
-	targets(t, file, list(endpoints))
-	etcdtest.Eventually(t, 20*time.Second, "the file to be valid again", func() bool {
-		return s.scrape("10")["etcd_monitor_cluster_discovery_success{source=file}"] == 1
-	})
-	for text, want := range map[string]int{"msg=\"endpoints found\"": 2, "msg=\"endpoints not found": 1, "msg=\"endpoints found again\"": 1} {
-		if got := log.count(text); got != want {
-			t.Errorf("the log has %d lines with %s, want %d:\n%s", got, text, want, log.buf.String())
+		targets(t, file, list(endpoints))
+		time.Sleep(10 * time.Second)
+		s.scrape("10").want(t, "the third member", map[string]any{"cluster_voters_up": 3})
+		targets(t, file, "- targets: [")
+		time.Sleep(10 * time.Second)
+		s.scrape("10").want(t, "the invalid file is reported", map[string]any{"cluster_discovery_success{source=file}": 0})
+		if code, body := s.reload(); code != 200 {
+			t.Errorf("reload with another interval: %d %s", code, body)
 		}
-	}
+		s.scrape("10").want(t, "while the file is invalid", map[string]any{
+			"cluster_voters_up": 3, "cluster_discovery_success{source=file}": 0, "cluster_discovered_endpoints{source=file}": 3,
+		})
+		if got := s.scrape("10")["etcd_monitor_scrape_rounds_total"]; got <= rounds {
+			t.Errorf("%v rounds after %v: the monitor was replaced", got, rounds)
+		}
+		targets(t, file, list(endpoints))
+		time.Sleep(10 * time.Second)
+		s.scrape("10").want(t, "the file is valid again", map[string]any{"cluster_discovery_success{source=file}": 1})
+		for text, want := range map[string]int{"msg=\"endpoints found\"": 2, "msg=\"endpoints not found": 1, "msg=\"endpoints found again\"": 1} {
+			if got := log.count(text); got != want {
+				t.Errorf("the log has %d lines with %s, want %d:\n%s", got, text, want, log.buf.String())
+			}
+		}
+	})
 }
 
 // TestNothingFound tests that a cluster without known endpoints is reported as unreachable, and
@@ -100,7 +100,7 @@ func TestNothingFound(t *testing.T) {
 		"cluster_up": 1, "cluster_has_quorum": 1, "cluster_discovery_success{source=file}": nil,
 	})
 	targets(t, file, "- targets: ['"+e.Endpoints()[0]+"']\n")
-	etcdtest.Eventually(t, 20*time.Second, "the endpoints to be found", func() bool {
+	etcdtest.Eventually(t, time.Minute, "the endpoints to be found", func() bool {
 		return s.scrape("10")["etcd_monitor_cluster_has_quorum{cluster=lost}"] == 1
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // An error of the API has the same form, whichever part of the server rejects the request.
@@ -40,41 +41,43 @@ func TestFormOfErrors(t *testing.T) {
 	} {
 		for _, prefix := range []string{"", "/etcd"} {
 			t.Run(c.code+prefix, func(t *testing.T) {
-				file, method := "", http.MethodGet
-				if c.web != "" {
-					file = filepath.Join(t.TempDir(), "web.yml")
-					write(t, file, c.web)
-				}
-				s := start(t, []string{"http://127.0.0.1:1"}, func(o *Options) { o.Web.ConfigFile, o.Prefix = file, prefix })
-				if c.webLater != "" {
-					write(t, file, c.webLater)
-				}
-				if c.body != "" {
-					method = http.MethodPost
-				}
+				simulated.Run(t, func(t *testing.T) {
+					file, method := "", http.MethodGet
+					if c.web != "" {
+						file = filepath.Join(t.TempDir(), "web.yml")
+						write(t, file, c.web)
+					}
+					s := start(t, []string{"http://127.0.0.1:1"}, func(o *Options) { o.Web.ConfigFile, o.Prefix = file, prefix })
+					if c.webLater != "" {
+						write(t, file, c.webLater)
+					}
+					if c.body != "" {
+						method = http.MethodPost
+					}
 
-				url := s.url + cmp.Or(c.path, "/api/v1/version")
-				r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(c.body))
-				etcdtest.OK(t, err)
-				r.Host = c.host
-				r.Header.Set("Content-Type", "application/json")
-				resp, err := http.DefaultClient.Do(r)
-				etcdtest.OK(t, err)
-				defer resp.Body.Close()
-				body, err := io.ReadAll(resp.Body)
-				etcdtest.OK(t, err)
+					url := s.url + cmp.Or(c.path, "/api/v1/version")
+					r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(c.body))
+					etcdtest.OK(t, err)
+					r.Host = c.host
+					r.Header.Set("Content-Type", "application/json")
+					resp, err := simulated.Client(t).Do(r)
+					etcdtest.OK(t, err)
+					defer resp.Body.Close()
+					body, err := io.ReadAll(resp.Body)
+					etcdtest.OK(t, err)
 
-				var got map[string]any
-				if json.Unmarshal(body, &got) != nil || resp.Header.Get("Content-Type") != "application/json" {
-					t.Fatalf("%s is not JSON: %s", resp.Status, body)
-				}
-				id := resp.Header.Get("X-Request-ID")
-				if resp.StatusCode != c.status || got["code"] != c.code || id == "" || got["request_id"] != id {
-					t.Errorf("%s, with the ID %q: %s", resp.Status, id, body)
-				}
-				if c.status == 401 && !strings.HasPrefix(resp.Header.Get("WWW-Authenticate"), "Basic") {
-					t.Errorf("a browser would not ask for the password: %v", resp.Header)
-				}
+					var got map[string]any
+					if json.Unmarshal(body, &got) != nil || resp.Header.Get("Content-Type") != "application/json" {
+						t.Fatalf("%s is not JSON: %s", resp.Status, body)
+					}
+					id := resp.Header.Get("X-Request-ID")
+					if resp.StatusCode != c.status || got["code"] != c.code || id == "" || got["request_id"] != id {
+						t.Errorf("%s, with the ID %q: %s", resp.Status, id, body)
+					}
+					if c.status == 401 && !strings.HasPrefix(resp.Header.Get("WWW-Authenticate"), "Basic") {
+						t.Errorf("a browser would not ask for the password: %v", resp.Header)
+					}
+				})
 			})
 		}
 	}

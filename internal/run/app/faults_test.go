@@ -15,14 +15,13 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // fault is an entry of the catalogue.
 type fault struct {
 	name    string
 	since   string // the first release of etcd that can have it; "" for all
-	quick   string // the release on which make test runs it; "" for none
+	quick   string // the release on which TestCatalogue runs it; "" for none
 	hash    bool   // only a comparison of the data finds it, which is off by default
 	cluster etcdtest.Options
 	flags   func(release string) []string // of etcd
@@ -92,17 +91,18 @@ var (
 func noFault(r *trial) {
 	p := r.withRules()
 	others := `alertname!~"EtcdMonitorWatchdog|.*FaultKnown"`
-	if os.Getenv(suite.Soaking) == "" {
-		others += `,type!="high_latency"` // other tests use the machine, and make etcd slow indeed
-	}
-	if r.release == "3.4" {
-		others += `,alertname!~".*(WALFsync|BackendCommit)Slow"` // it cannot skip its syncs, and the disk may be slow indeed
+	if r.syncs {
+		others += `,alertname!~".*(WALFsync|BackendCommit)Slow"`
 	}
 
 	// Prometheus may evaluate before its first scrape, when it rightly misses the monitor.
 	ever := fmt.Sprintf(`ALERTS{%[1]s} or count_over_time(ALERTS{%[1]s,alertname!="EtcdMonitorDown"}[1h])`, others)
 	if alerts := p.query(ever, "alertname", "member", "instance"); alerts == nil || len(alerts) > 0 {
 		r.t.Errorf("without any fault, these alerts were pending or firing: %v", alerts)
+	}
+
+	if all := r.observe(); !r.syncs && len(all.healthy()) != len(all) {
+		r.t.Errorf("without any fault, the faces are %+v", all)
 	}
 
 	r.ok(r.e.RaiseAlarm(r.t.Context(), pb.AlarmType_CORRUPT, 0))

@@ -6,9 +6,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -22,7 +25,7 @@ func (s *scraped) get(path string, header ...string) (int, string, http.Header) 
 	for i := 0; i+1 < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := send(s.t, req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -37,60 +40,65 @@ func (s *scraped) get(path string, header ...string) (int, string, http.Header) 
 // TestManyClusters tests metrics of all clusters and of single ones, and that a dead cluster does
 // not affect the others.
 func TestManyClusters(t *testing.T) {
-	suite.Integration(t)
 	t.Parallel()
-	endpoints := etcdtest.Shared(t)
-	s := start(t, nil, func(o *Options) {
-		o.Clusters = []config.Cluster{
-			clusterAt("live", endpoints), clusterAt("dead", []string{"http://127.0.0.1:1"}),
+	simulated.Run(t, func(t *testing.T) {
+		endpoints, stranger := fake.New(t, 3).Endpoints(), fake.New(t, 1).Server(0)
+		host, port, _ := strings.Cut(strings.TrimPrefix(stranger.URL, "http://"), ":")
+		s := start(t, nil, func(o *Options) {
+			o.Clusters = []config.Cluster{
+				clusterAt("live", endpoints), clusterAt("dead", []string{"http://127.0.0.1:1"}),
+			}
+			o.Watch.Digest, o.Watch.Probe.Enabled = true, true
+		})
+		etcdtest.Eventually(t, time.Minute, "readiness", func() bool { code, _, _ := s.get("/-/ready"); return code == 200 })
+		_, all, _ := s.get("/metrics")
+		for _, line := range []string{
+			`etcd_monitor_cluster_has_quorum{cluster="live"} 1`,
+			`etcd_monitor_cluster_up{cluster="dead"} 0`,
+			`etcd_monitor_cluster_quorum_unknown{cluster="dead",reason="no_answer"} 1`,
+			`etcd_monitor_threshold{cluster="dead",name="watchers"}`,
+			"go_goroutines",
+		} {
+			if !strings.Contains(all, line) {
+				t.Errorf("/metrics lacks %s", line)
+			}
 		}
-		o.Watch.Digest, o.Watch.Probe.Enabled = true, true
+		_, page, _ := s.get("/")
+		for _, says := range []string{"1 of 2 clusters needs attention.", `<tr id="c-dead" class="unhealthy">`, "No endpoint answers.", `<li id="c-live">`} {
+			if !strings.Contains(page, says) {
+				t.Errorf("the status page lacks %s", says)
+			}
+		}
+		_, live, _ := s.get("/probe?target=live")
+		if !strings.Contains(live, `has_quorum{cluster="live"} 1`) || strings.Contains(live, `cluster="dead"`) || strings.Contains(live, "go_goroutines") {
+			t.Errorf("/probe?target=live has missing or unexpected metrics")
+		}
+		for _, c := range []struct {
+			path, says string
+			code       int
+		}{
+			{"/probe", "parameter target is missing", 400},
+			{"/probe?target=live&target=live", "parameter target is given 2 times", 400},
+			{"/probe?target=live&cluster=live", "mean the same", 400},
+			{"/probe?cluster=dead", `cluster_up{cluster="dead"} 0`, 200},
+			{"/probe?target=" + host + ":" + port, "there is no cluster with this name; configured clusters: dead, live", 404},
+			{"/probe?target=%5B::ffff:" + host + "%5D:" + port, "configured clusters: dead, live", 404},
+			{"/proxy", "parameter cluster is missing\nparameter member is missing", 400},
+			{"/proxy?cluster=live&member=xyz", "not a hexadecimal member ID", 400},
+			{"/proxy?cluster=none&member=1", "configured clusters: dead, live", 404},
+			{"/proxy?cluster=live&member=1", "no such member", 404},
+			{"/-/reload", "", 405},
+			{"/nope", "", 404},
+		} {
+			code, body, _ := s.get(c.path)
+			if code != c.code || !strings.Contains(body, c.says) {
+				t.Errorf("GET %s: %d %.200q, want %d %q", c.path, code, body, c.code, c.says)
+			}
+		}
+		if _, ever := stranger.Connections(); ever > 0 {
+			t.Errorf("%d connections to a target that is not configured", ever)
+		}
 	})
-	etcdtest.Eventually(t, 20e9, "readiness", func() bool { code, _, _ := s.get("/-/ready"); return code == 200 })
-	_, all, _ := s.get("/metrics")
-	for _, line := range []string{
-		`etcd_monitor_cluster_has_quorum{cluster="live"} 1`,
-		`etcd_monitor_cluster_up{cluster="dead"} 0`,
-		`etcd_monitor_cluster_quorum_unknown{cluster="dead",reason="no_answer"} 1`,
-		`etcd_monitor_threshold{cluster="dead",name="watchers"}`,
-		"go_goroutines",
-	} {
-		if !strings.Contains(all, line) {
-			t.Errorf("/metrics lacks %s", line)
-		}
-	}
-	_, page, _ := s.get("/")
-	for _, says := range []string{"1 of 2 clusters needs attention.", `<tr id="c-dead" class="unhealthy">`, "No endpoint answers.", `<li id="c-live">`} {
-		if !strings.Contains(page, says) {
-			t.Errorf("the status page lacks %s", says)
-		}
-	}
-	_, live, _ := s.get("/probe?target=live")
-	if !strings.Contains(live, `has_quorum{cluster="live"} 1`) || strings.Contains(live, `cluster="dead"`) || strings.Contains(live, "go_goroutines") {
-		t.Errorf("/probe?target=live has missing or unexpected metrics")
-	}
-	for _, c := range []struct {
-		path, says string
-		code       int
-	}{
-		{"/probe", "parameter target is missing", 400},
-		{"/probe?target=live&target=live", "parameter target is given 2 times", 400},
-		{"/probe?target=live&cluster=live", "mean the same", 400},
-		{"/probe?cluster=dead", `cluster_up{cluster="dead"} 0`, 200},
-		{"/probe?target=169.254.169.254:80", "there is no cluster with this name; configured clusters: dead, live", 404},
-		{"/probe?target=%5B::ffff:169.254.169.254%5D", "configured clusters: dead, live", 404},
-		{"/proxy", "parameter cluster is missing\nparameter member is missing", 400},
-		{"/proxy?cluster=live&member=xyz", "not a hexadecimal member ID", 400},
-		{"/proxy?cluster=none&member=1", "configured clusters: dead, live", 404},
-		{"/proxy?cluster=live&member=1", "no such member", 404},
-		{"/-/reload", "", 405},
-		{"/nope", "", 404},
-	} {
-		code, body, _ := s.get(c.path)
-		if code != c.code || !strings.Contains(body, c.says) {
-			t.Errorf("GET %s: %d %.200q, want %d %q", c.path, code, body, c.code, c.says)
-		}
-	}
 }
 
 // TestMembersThroughProxy tests that service discovery lists the metrics of every member behind
@@ -100,7 +108,7 @@ func TestMembersThroughProxy(t *testing.T) {
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints()[:1])
-	etcdtest.Eventually(t, 20e9, "readiness", func() bool { code, _, _ := s.get("/sd"); return code == 200 })
+	etcdtest.Eventually(t, time.Minute, "readiness", func() bool { code, _, _ := s.get("/sd"); return code == 200 })
 	groups := s.discover(t)
 	if len(groups) != 3 {
 		t.Fatalf("%d targets, want 3: %+v", len(groups), groups)

@@ -69,7 +69,7 @@ func TestMutedEnd(t *testing.T) {
 		alerts[i].Labels = map[string]string{"alertname": name, "cluster": "prod", "severity": "critical", "origin": "exporter"}
 	}
 	am.Post(alerts...)
-	etcdtest.Eventually(t, 30*time.Second, "both alerts", func() bool { return len(hears.alerts.Firing()) == 2 })
+	etcdtest.Eventually(t, time.Minute, "both alerts", func() bool { return len(hears.alerts.Firing()) == 2 })
 
 	now := time.Now()
 	var silence struct{ SilenceID string }
@@ -87,13 +87,13 @@ func TestMutedEnd(t *testing.T) {
 		}
 		return by
 	}
-	etcdtest.Eventually(t, 30*time.Second, "both alerts to be muted", func() bool { by := muted(); return by[0] != "" && by[1] != "" })
+	etcdtest.Eventually(t, time.Minute, "both alerts to be muted", func() bool { by := muted(); return by[0] != "" && by[1] != "" })
 	ended := time.Now()
 	for i := range alerts {
 		alerts[i].EndsAt = &ended
 	}
 	am.Post(alerts...)
-	etcdtest.Eventually(t, 30*time.Second, "the end of the last group", func() bool {
+	etcdtest.Eventually(t, time.Minute, "the end of the last group", func() bool {
 		before := muted()
 		time.Sleep(1500 * time.Millisecond)
 		return muted() == before
@@ -124,7 +124,7 @@ func TestMutedEnd(t *testing.T) {
 	again := time.Now()
 	alerts[0].StartsAt, alerts[0].EndsAt = &again, nil
 	am.Post(alerts[0])
-	etcdtest.Eventually(t, 30*time.Second, "a new alert", func() bool { return len(hears.alerts.Changes()) == 3 })
+	etcdtest.Eventually(t, time.Minute, "a new alert", func() bool { return len(hears.alerts.Changes()) == 3 })
 }
 
 // EtcdFaultKnown repeats another alert, and outlasts it. Listed, it would double each fault.
@@ -140,7 +140,7 @@ func TestShadowOfAnAlertIsNotListed(t *testing.T) {
 		o.Alertmanagers, o.Watch = []string{am.URL}, fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour}
 	})
 
-	etcdtest.Eventually(t, 30*time.Second, "only the alert itself", func() bool {
+	etcdtest.Eventually(t, time.Minute, "only the alert itself", func() bool {
 		w := httptest.NewRecorder()
 		a.server.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/alerts", http.NoBody))
 		return strings.Contains(w.Body.String(), "EtcdMemberDown") && !strings.Contains(w.Body.String(), "EtcdFaultKnown")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -27,7 +28,7 @@ type face struct {
 	healthy bool
 	text    string // the reasons
 	first   string // the finding that a reader sees first
-	// onlySlow: all reasons are about speed. On a busy machine, they are true without any fault.
+	// onlySlow: all reasons are about speed. After a fault, they may be true for minutes.
 	onlySlow bool
 }
 
@@ -85,6 +86,10 @@ type verdict struct {
 	Findings      []struct{ ID, Text string }
 }
 
+var aboutSpeed = []check.ID{
+	check.ReadsSlow, check.WALFsyncSlow, check.BackendCommitSlow, check.MemberStalled, check.MemberStallsRepeatedly,
+}
+
 func (v verdict) face() face {
 	f := face{healthy: v.Healthy || v.State == "healthy" || v.Health == "healthy"}
 	if len(v.Findings) > 0 {
@@ -93,7 +98,7 @@ func (v verdict) face() face {
 
 	f.onlySlow = len(v.Reasons) > 0
 	for _, r := range v.Reasons {
-		f.onlySlow = f.onlySlow && (strings.Contains(r.Code, "slow") || strings.Contains(r.Code, "stall"))
+		f.onlySlow = f.onlySlow && slices.Contains(aboutSpeed, check.ID(r.Code))
 		f.text += r.Code + ": " + r.Message + r.Text + " "
 	}
 	return f

@@ -1,42 +1,39 @@
 package app
 
 import (
-	"fmt"
-	"net"
-	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // TestScrapesHaveTheirPlaces tests that a scrape of a member that does not answer is
 // completed, however many clients open pages and streams and read nothing.
 func TestScrapesHaveTheirPlaces(t *testing.T) {
 	t.Parallel()
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	etcdtest.OK(t, err)
-	defer func() { _ = silent.Close() }()
-	s := start(t, []string{"http://" + silent.Addr().String()}, func(o *Options) { o.Web.MaxConnections = 20 })
-	scraped := make(chan sample, 1)
-	go func() { scraped <- s.scrape("2") }()
-	for began := time.Now(); ; {
-		for _, path := range []string{"/", "/live", "/api/v1/events/stream", "/api/v1/openapi.yaml"} {
-			conn, err := net.Dial("tcp", strings.TrimPrefix(s.url, "http://"))
-			etcdtest.OK(t, err)
-			defer func() { _ = conn.Close() }()
-			_, _ = fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n", path)
-		}
-		select {
-		case values := <-scraped:
-			if up, ok := values["etcd_monitor_cluster_up"]; !ok || up != 0 {
-				t.Errorf("cluster_up is %v", up)
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 1)
+		etcdtest.OK(t, c.Server(0).Wire(fake.Hang))
+		s := start(t, c.Endpoints(), func(o *Options) { o.Web.MaxConnections = 20 })
+
+		var clients sync.WaitGroup
+		defer clients.Wait()
+		clients.Go(func() {
+			for range 10 {
+				time.Sleep(150 * time.Millisecond)
+				for _, path := range []string{"/", "/live", "/api/v1/events/stream", "/api/v1/openapi.yaml"} {
+					stall(t, s, path)
+				}
 			}
-			return
-		case <-time.After(10 * time.Millisecond):
+		})
+
+		began := time.Now()
+		s.scrape("2").want(t, "beside 200 clients", map[string]any{"cluster_up": 0})
+		if took := time.Since(began) - transfer; took != 1750*time.Millisecond {
+			t.Errorf("the scrape took %v, want 1.75s", took)
 		}
-		if time.Since(began) > 10*time.Second {
-			t.Fatal("no answer")
-		}
-	}
+	})
 }

@@ -11,7 +11,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // TestReloadUnderScrapes reloads 200 times during scrapes: clusters are added, removed and changed,
@@ -19,79 +20,81 @@ import (
 //
 // It counts the goroutines of the whole process, so no other test may run beside it.
 func TestReloadUnderScrapes(t *testing.T) {
-	suite.Integration(t)
-	e := etcdtest.New(t, etcdtest.Options{})
-	kept := clusterAt("kept", e.Endpoints())
-	other := clusterAt("other", e.Endpoints()[1:])
-	broken := clusterAt("broken", []string{"https://127.0.0.1:1"})
-	broken.TLS.CAFile = "/does/not/exist"
-	n := 0
-	s := start(t, nil, func(o *Options) {
-		o.Clusters = []config.Cluster{kept}
-		o.Watch.Probe.Enabled, o.Watch.Digest = true, true
-		watch := o.Watch
-		o.Load = func() (Configuration, error) {
-			n++
-			next := Settings{Access: everybody, Clusters: []config.Cluster{kept}, Watch: watch}
-			switch n % 5 {
-			case 1:
-				next.Clusters = append(next.Clusters, other)
-			case 2:
-				changed := other
-				changed.DialTimeout = time.Second + time.Duration(n)
-				next.Clusters = append(next.Clusters, changed)
-			case 3:
-				next.Clusters[0].Thresholds = config.Thresholds{"watchers": float64(n)}
-			case 4:
-				next.Clusters = append(next.Clusters, broken)
-			case 0:
-				return Configuration{}, errors.New("monitor.yml:3:1: endpoints: no such key")
-			}
-			return Configuration{Settings: next}, nil
-		}
-	})
-	etcdtest.Eventually(t, time.Minute, "every member has been read, over its own connection", func() bool {
-		_, text, _ := s.get("/metrics")
-		return strings.Count(text, "\netcd_monitor_member_digest_timestamp_seconds{") == 3
-	})
-	idle := runtime.NumGoroutine()
-
-	done := make(chan struct{})
-	var scrapers sync.WaitGroup
-	for range 4 {
-		scrapers.Go(func() {
-			tick := time.NewTicker(200 * time.Millisecond) // 4 of them: 20 scrapes a second
-			defer tick.Stop()
-			rounds := 0.0
-			for {
-				select {
-				case <-done:
-					return
-				case <-tick.C:
-					got := s.scrape("10")
-					s.sameCluster(t, got, &rounds)
+	simulated.Run(t, func(t *testing.T) {
+		e := fake.New(t, 3)
+		e.Expose(new(fake.Activity).Metrics())
+		kept := clusterAt("kept", e.Endpoints())
+		other := clusterAt("other", e.Endpoints()[1:])
+		broken := clusterAt("broken", []string{"https://127.0.0.1:1"})
+		broken.TLS.CAFile = "/does/not/exist"
+		n := 0
+		s := start(t, nil, func(o *Options) {
+			o.Clusters = []config.Cluster{kept}
+			o.Watch.Probe.Enabled, o.Watch.Digest = true, true
+			watch := o.Watch
+			o.Load = func() (Configuration, error) {
+				n++
+				next := Settings{Access: everybody, Clusters: []config.Cluster{kept}, Watch: watch}
+				switch n % 5 {
+				case 1:
+					next.Clusters = append(next.Clusters, other)
+				case 2:
+					changed := other
+					changed.DialTimeout = time.Second + time.Duration(n)
+					next.Clusters = append(next.Clusters, changed)
+				case 3:
+					next.Clusters[0].Thresholds = config.Thresholds{"watchers": float64(n)}
+				case 4:
+					next.Clusters = append(next.Clusters, broken)
+				case 0:
+					return Configuration{}, errors.New("monitor.yml:3:1: endpoints: no such key")
 				}
+				return Configuration{Settings: next}, nil
 			}
 		})
-	}
-	for i := range 200 {
-		code, body := s.reload()
-		want := map[int]int{4: 500, 0: 500}[(i+1)%5]
-		if want == 0 {
-			want = 200
+		etcdtest.Eventually(t, time.Minute, "every member has been read, over its own connection", func() bool {
+			_, text, _ := s.get("/metrics")
+			return strings.Count(text, "\netcd_monitor_member_digest_timestamp_seconds{") == 3
+		})
+		idle := runtime.NumGoroutine()
+
+		done := make(chan struct{})
+		var scrapers sync.WaitGroup
+		for range 4 {
+			scrapers.Go(func() {
+				tick := time.NewTicker(200 * time.Millisecond) // 4 of them: 20 scrapes a second
+				defer tick.Stop()
+				rounds := 0.0
+				for {
+					select {
+					case <-done:
+						return
+					case <-tick.C:
+						got := s.scrape("10")
+						s.sameCluster(t, got, &rounds)
+					}
+				}
+			})
 		}
-		if code != want || code == 500 && !strings.Contains(body, "no such") {
-			t.Errorf("reload %d: %d %s, want %d", i+1, code, body, want)
+		for i := range 200 {
+			time.Sleep(5 * time.Millisecond)
+			code, body := s.reload()
+			want := map[int]int{4: 500, 0: 500}[(i+1)%5]
+			if want == 0 {
+				want = 200
+			}
+			if code != want || code == 500 && !strings.Contains(body, "no such") {
+				t.Errorf("reload %d: %d %s, want %d", i+1, code, body, want)
+			}
 		}
-	}
-	close(done)
-	scrapers.Wait()
-	if _, body, _ := s.get("/metrics"); strings.Contains(body, `cluster="other"`) || !strings.Contains(body, "last_reload_successful 0") {
-		t.Error("after the last, failed reload: a removed cluster is shown, or the failure is missing")
-	}
-	etcdtest.Eventually(t, time.Minute, "the goroutines of removed clusters to end", func() bool {
-		http.DefaultClient.CloseIdleConnections()
-		return runtime.NumGoroutine() <= idle+10
+		close(done)
+		scrapers.Wait()
+		if _, body, _ := s.get("/metrics"); strings.Contains(body, `cluster="other"`) || !strings.Contains(body, "last_reload_successful 0") {
+			t.Error("after the last, failed reload: a removed cluster is shown, or the failure is missing")
+		}
+		etcdtest.Eventually(t, time.Minute, "the goroutines of removed clusters to end", func() bool {
+			return runtime.NumGoroutine() <= idle+10
+		})
 	})
 }
 
@@ -111,7 +114,9 @@ func (s *scraped) sameCluster(t *testing.T, got sample, rounds *float64) {
 // reload requests a reload from this host.
 func (s *scraped) reload() (int, string) {
 	s.t.Helper()
-	resp, err := http.Post(s.url+"/-/reload", "", nil) //nolint:noctx // a test
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost, s.url+"/-/reload", nil)
+	etcdtest.OK(s.t, err)
+	resp, err := send(s.t, req)
 	if err != nil {
 		s.t.Fatal(err)
 	}

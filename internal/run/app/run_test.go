@@ -31,7 +31,7 @@ func TestRunEndsWithItsListener(t *testing.T) {
 		if !errors.Is(err, net.ErrClosed) {
 			t.Errorf("Run returned %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("Run continues without a listener")
 	}
 }

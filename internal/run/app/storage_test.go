@@ -9,13 +9,14 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // answerTo returns the response of the API, which must have status 200.
 func answerTo[T any](t *testing.T, s *scraped, path string) T {
 	t.Helper()
-	resp, err := http.Get(s.url + path)
+	resp, err := simulated.Client(t).Get(s.url + path)
 	etcdtest.OK(t, err)
 	defer func() { _ = resp.Body.Close() }()
 	var answer T

@@ -13,14 +13,22 @@ import (
 
 // sweepRows has a row for each kind of request. See also sweptElsewhere.
 func sweepRows() []sweepRow {
-	return slices.Concat(sweepRoundRows(), sweepBackgroundRows(), sweepConnectionRows(), sweepDiscoveryRows(), sweepNeighbourRows(), sweepProviderRows())
+	return slices.Concat(sweepEtcdRows(), sweepOtherRows())
+}
+
+func sweepEtcdRows() []sweepRow {
+	return slices.Concat(sweepRoundRows(), sweepBackgroundRows(), sweepConnectionRows())
+}
+
+func sweepOtherRows() []sweepRow {
+	return slices.Concat(sweepDiscoveryRows(), sweepNeighbourRows(), sweepProviderRows())
 }
 
 // rpcFaults returns the faults of a call, each with the texts that name it, given its reason.
 func rpcFaults(named func(reason string) sweepTexts) []sweepFault {
 	var all []sweepFault
 	for _, f := range fake.Faults {
-		all = append(all, sweepFault{name: f.Name, slow: f.Reason == "timeout", named: named(f.Reason), apply: func(l *sweepLab) { l.rpcFault = &f }})
+		all = append(all, sweepFault{name: f.Name, named: named(f.Reason), apply: func(l *sweepLab) { l.rpcFault = &f }})
 	}
 	return all
 }
@@ -160,10 +168,9 @@ func stopAfterWrite(l *sweepLab) string {
 	return "the key is deleted"
 }
 
-// compareOnce does what diagnose --hash does. On a busy machine, the round before the comparison
-// may time out, so that no member is asked. That attempt does not count.
+// compareOnce does what diagnose --hash does.
 func compareOnce(l *sweepLab) string {
-	if l.compared == nil || !slices.Contains(l.recorded(), "Maintenance/HashKV") {
+	if l.compared == nil {
 		l.compared = new("")
 		if err := l.app.fleet.CompareHashes(l.t.Context(), "default"); err != nil {
 			*l.compared = err.Error()

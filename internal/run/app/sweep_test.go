@@ -23,6 +23,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // sweepRow is one kind of request that serve or diagnose makes.
@@ -41,6 +43,12 @@ type sweepRow struct {
 	faults []sweepFault
 }
 
+func (r sweepRow) cases() []sweepFault { return append([]sweepFault{{name: "no fault"}}, r.faults...) }
+
+func (r sweepRow) nameOf(f sweepFault) string {
+	return strings.ReplaceAll(r.kind, "/", ".") + "/" + f.name
+}
+
 // sweepFault is one way in which a request fails.
 type sweepFault struct {
 	name  string
@@ -53,9 +61,22 @@ type sweepFault struct {
 // and answer.
 type sweepTexts map[string]string
 
-// TestSweep makes each kind of request fail in each way that the fakes know. Some face must name
-// the failure, and none may show what only the request could have revealed.
+// TestSweep makes each kind of request to etcd fail in each way that the fakes know. Some face must
+// name the failure, and none may show what only the request could have revealed.
 func TestSweep(t *testing.T) {
+	t.Parallel()
+	for _, row := range sweepEtcdRows() {
+		for _, f := range row.cases() {
+			t.Run(row.nameOf(f), func(t *testing.T) {
+				simulated.Run(t, func(t *testing.T) { sweepOnce(t, row, f) })
+			})
+		}
+	}
+}
+
+// TestSweepOfOthers is the same for other servers than etcd. Their clients use real sockets, and so real time.
+func TestSweepOfOthers(t *testing.T) {
+	suite.Integration(t)
 	sweepDNS(t)
 	var all sync.WaitGroup
 	turns := make(chan struct{}, 8)
@@ -65,13 +86,12 @@ func TestSweep(t *testing.T) {
 				turns <- struct{}{}
 				defer func() { <-turns }()
 			}
-			t.Run(strings.ReplaceAll(row.kind, "/", ".")+"/"+f.name, func(t *testing.T) { sweepOnce(t, row, f) })
+			t.Run(row.nameOf(f), func(t *testing.T) { sweepOnce(t, row, f) })
 		})
 	}
 
-	for _, row := range sweepRows() {
-		run(row, sweepFault{name: "no fault"})
-		for _, f := range row.faults {
+	for _, row := range sweepOtherRows() {
+		for _, f := range row.cases() {
 			run(row, f)
 		}
 	}
@@ -98,8 +118,9 @@ func sweepOnce(t *testing.T, row sweepRow, f sweepFault) {
 	}
 
 	l.stop()
+	rows := sweepRows()
 	for _, kind := range l.recorded() {
-		hasRow := slices.ContainsFunc(sweepRows(), func(r sweepRow) bool { return r.kind == kind })
+		hasRow := slices.ContainsFunc(rows, func(r sweepRow) bool { return r.kind == kind })
 		ofBenchmark := strings.Contains(kind, " /benchmark-test/") || kind == "KV/DeleteRange" // see sweptElsewhere
 		if !hasRow && !ofBenchmark {
 			t.Errorf("the request %q needs a row in sweepRows", kind)
@@ -142,7 +163,10 @@ func newSweepLab(t *testing.T, row sweepRow, f sweepFault) *sweepLab {
 		t: t, row: row, dir: t.TempDir(), etcd: fake.New(t, 3), failing: f.apply != nil,
 		routes: map[string]http.HandlerFunc{}, seen: map[string]bool{},
 	}
-	l.web = httptest.NewServer(l)
+	listener, err := simulated.Listen(t, "127.0.0.1:0")
+	etcdtest.OK(t, err)
+	l.web = &httptest.Server{Listener: listener, Config: &http.Server{Handler: l, ReadHeaderTimeout: time.Minute}}
+	l.web.Start()
 	t.Cleanup(func() {
 		l.web.CloseClientConnections()
 		l.web.Close()
@@ -173,18 +197,22 @@ func sweepMetrics(id string) string {
 	return "# TYPE etcd_server_id gauge\n" + `etcd_server_id{server_id="` + id + `"} 1` + "\netcd_debugging_mvcc_watcher_total 7\n"
 }
 
-// start runs the exporter. Timeouts are long unless the fault needs them, for busy machines.
+// start runs the exporter. On simulated time, it has the default timeouts and intervals.
+// On the real clock, etcd never fails, so its timeouts are long.
 func (l *sweepLab) start(file *config.File, slow bool) {
 	o := Options{
 		Configuration: Configuration{Settings: SettingsOf(file, map[string]bool{"digest": true}), File: file},
 		Storage:       file.Storage(), API: file.API(), Identity: file.Identity(), Alertmanagers: file.Alertmanagers(),
 		Collectors: map[string]bool{"hash": true}, Web: httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
-		Logger: slog.New(slog.NewTextHandler(l, nil)), LocalTimeout: 8 * time.Second, LinearizableTimeout: 8 * time.Second,
+		Logger: slog.New(slog.NewTextHandler(l, nil)),
 	}
-	o.Watch.MetricsInterval, o.Watch.Probe.Samples = 400*time.Millisecond, 1
-	if slow {
-		o.LocalTimeout, o.LinearizableTimeout, o.API.Timeout = 2*time.Second, 3*time.Second, 7*time.Second
-		o.Watch.MetricsInterval = 2 * time.Second
+	onNetwork(l.t, &o)
+	if simulated.Network(l.t) == nil {
+		o.LocalTimeout, o.LinearizableTimeout = 8*time.Second, 8*time.Second
+		o.Watch.MetricsInterval, o.Watch.Probe.Samples = 400*time.Millisecond, 1
+		if slow {
+			o.API.Timeout, o.Watch.MetricsInterval = 7*time.Second, 2*time.Second
+		}
 	}
 	if l.alter != nil {
 		l.alter(&o)
@@ -289,12 +317,11 @@ func (l *sweepLab) get(path string, headers ...string) string {
 func (l *sweepLab) request(path string, headers ...string) (string, http.Header) {
 	req, err := http.NewRequestWithContext(l.t.Context(), http.MethodGet, l.url+path, nil)
 	etcdtest.OK(l.t, err)
-	req.Close = true
 	for pair := range slices.Chunk(headers, 2) {
 		req.Header.Set(pair[0], pair[1])
 	}
 
-	resp, err := http.DefaultTransport.RoundTrip(req) // it follows no redirect
+	resp, err := send(l.t, req)
 	etcdtest.OK(l.t, err)
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(resp.Body)
@@ -309,8 +336,12 @@ func (l *sweepLab) await(texts sweepTexts) map[string]string {
 	shown := map[string]string{}
 	faces := slices.Sorted(maps.Keys(texts))
 	deadline := time.Now().Add(time.Minute)
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
+	pause := 200 * time.Millisecond
+	if simulated.Network(l.t) != nil { // Waiting is free, but each look costs CPU time.
+		pause = 2 * time.Second
+		time.Sleep(pause)
+	}
+
 	for _, face := range faces {
 		want := regexp.MustCompile(texts[face])
 		for shown[face] = l.face(face); !want.MatchString(shown[face]); shown[face] = l.face(face) {
@@ -318,7 +349,7 @@ func (l *sweepLab) await(texts sweepTexts) map[string]string {
 				text := regexp.MustCompile(`(?m)^(#|go_|process_|.*_bucket\{).*\n`).ReplaceAllString(shown[face], "")
 				l.t.Fatalf("%s does not show %s:\n%s", face, want, text)
 			}
-			<-tick.C
+			time.Sleep(pause)
 		}
 	}
 	return shown

@@ -1,21 +1,73 @@
 package app
 
 import (
+	"maps"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestWatchingCostsNoProposal monitors a healthy, idle cluster for a minute with default settings.
+// TestWatchingCostsNoProposal tests that etcd commits nothing for the requests of scrapes and probes.
+// TestRequestsOfMonitoring shows that there are no others.
 func TestWatchingCostsNoProposal(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	watchHealthy(t, time.Minute)
+	e := etcdtest.New(t, etcdtest.Options{})
+	s := startWithDefaults(t, e.Endpoints())
+	s.scrape("10")
+
+	committed, before := e.Committed(t), handled(e, t)
+	etcdtest.Eventually(t, 2*time.Minute, "20 rounds and 20 probes", func() bool {
+		s.scrape("10")
+		now := handled(e, t)
+		status, read := now.status-before.status, now.read-before.read
+		return status >= 3*20 && read >= status+20
+	})
+	if grown := e.Committed(t) - committed; grown > 1 { // A new cluster may still commit its version.
+		t.Errorf("%v proposals were committed in an idle cluster", grown)
+	}
 }
 
-// TestSoakWatch is the same for ten minutes; make soak runs it.
+// TestRequestsOfMonitoring counts all requests to a healthy cluster in a minute, with default settings.
+func TestRequestsOfMonitoring(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 3)
+		c.Expose(new(fake.Activity).Metrics())
+		s := startWithDefaults(t, c.Endpoints())
+		time.Sleep(2345 * time.Millisecond) // At the start and at the end of the minute, no request is under way.
+
+		const scrapes = int(time.Minute / watchInterval)
+		before, ticks := c.Calls(), time.Tick(watchInterval)
+		for range scrapes {
+			s.scrape("4").want(t, "healthy", map[string]any{
+				"cluster_has_quorum": 1, "cluster_voters_confirmed": 3, "cluster_leader_changes_total": 0,
+				"cluster_split_brain{reason=cluster_id}": 0, "cluster_split_brain{reason=leaders}": 0,
+				"member_partition_suspected{member=fake-0}": 0, "member_partition_suspected{member=fake-1}": 0,
+				"member_partition_suspected{member=fake-2}": 0, "scrape_collector_success{collector=probes}": 1,
+			})
+			<-ticks
+		}
+
+		got := c.Calls()
+		for method := range got {
+			got[method] -= before[method]
+		}
+		want := map[string]int{
+			"Maintenance/Status": 3 * scrapes, "Cluster/MemberList": scrapes, "GET /metrics": 3 * 6,
+			"KV/Range": 3 * 2 * 60, // Two probes a second; the read of a round replaces one.
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("requests %v, want %v", got, want)
+		}
+	})
+}
+
+// TestSoakWatch counts proposals and requests on real etcd for ten minutes; make soak runs it.
 func TestSoakWatch(t *testing.T) {
 	suite.Soak(t, "takes ten minutes")
 	watchHealthy(t, 10*time.Minute)

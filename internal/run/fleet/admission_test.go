@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 func TestAdmit(t *testing.T) {
@@ -62,54 +63,58 @@ func TestCPUBusy(t *testing.T) {
 
 // A cluster that waits for its first round is not asked, and is unknown instead of down.
 func TestQueuedClusterIsUnknown(t *testing.T) {
-	c := fake.New(t, 1)
-	f := New(Options{})
-	defer f.Stop()
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": c})))
-	turn := make(chan struct{})
-	f.monitors[0].queued.Store(&turn)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	v := f.Views(ctx)[0]
-	if _, ever := c.Server(0).Connections(); ever > 0 || !v.Verdict.Start.IsZero() || v.Verdict.QuorumUnknown != cluster.UnknownDeadlineTooShort || v.Health.State != cluster.HealthUnknown {
-		t.Errorf("%d connections, quorum unknown for %q, %+v", ever, v.Verdict.QuorumUnknown, v.Health)
-	}
-	close(turn)
-	if v := f.Views(t.Context())[0]; v.Health.State != cluster.Healthy {
-		t.Errorf("after its turn has come: %+v", v.Health)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 1)
+		f := New(Options{})
+		defer f.Stop()
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
+		turn := make(chan struct{})
+		f.monitors[0].queued.Store(&turn)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		v := f.Views(ctx)[0]
+		if _, ever := c.Server(0).Connections(); ever > 0 || !v.Verdict.Start.IsZero() || v.Verdict.QuorumUnknown != cluster.UnknownDeadlineTooShort || v.Health.State != cluster.HealthUnknown {
+			t.Errorf("%d connections, quorum unknown for %q, %+v", ever, v.Verdict.QuorumUnknown, v.Health)
+		}
+		close(turn)
+		if v := f.Views(t.Context())[0]; v.Health.State != cluster.Healthy {
+			t.Errorf("after its turn has come: %+v", v.Health)
+		}
+	})
 }
 
 // Clusters that a reload adds get their first round without a caller, unless they are removed before.
 func TestAddedClustersAreAdmitted(t *testing.T) {
-	many := func(c *fake.Cluster) Settings {
-		clusters := map[string]*fake.Cluster{}
-		for i := range 3 * admitAtOnce {
-			clusters[fmt.Sprint(i)] = c
+	simulated.Run(t, func(t *testing.T) {
+		many := func(c *fake.Cluster) Settings {
+			clusters := map[string]*fake.Cluster{}
+			for i := range 3 * admitAtOnce {
+				clusters[fmt.Sprint(i)] = c
+			}
+			s := settings(t, clusters)
+			s.Schedule.MetricsInterval = time.Minute
+			return s
 		}
-		s := settings(clusters)
-		s.Schedule.MetricsInterval = time.Minute
-		return s
-	}
-	wrong, right := fake.New(t, 1), fake.New(t, 1)
-	f := New(Options{})
-	defer f.Stop()
-	f.Start()
-	etcdtest.OK(t, f.Apply(many(wrong)))
-	withdrawn := f.monitors
-	etcdtest.OK(t, f.Apply(many(right)))
-	withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.queued.Load() == nil })
-	f.AwaitTurns(t.Context())
-	if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.queued.Load() != nil }) {
-		t.Error("AwaitTurns returned before a cluster's turn")
-	}
-	etcdtest.Eventually(t, 30*time.Second, "a round of every cluster", func() bool {
-		return !slices.ContainsFunc(f.Latest(), func(v View) bool { return v.Health.State != cluster.Healthy })
+		wrong, right := fake.New(t, 1), fake.New(t, 1)
+		f := New(Options{})
+		defer f.Stop()
+		f.Start()
+		etcdtest.OK(t, f.Apply(many(wrong)))
+		withdrawn := f.monitors
+		etcdtest.OK(t, f.Apply(many(right)))
+		withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.queued.Load() == nil })
+		f.AwaitTurns(t.Context())
+		if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.queued.Load() != nil }) {
+			t.Error("AwaitTurns returned before a cluster's turn")
+		}
+		etcdtest.Eventually(t, 30*time.Second, "a round of every cluster", func() bool {
+			return !slices.ContainsFunc(f.Latest(), func(v View) bool { return v.Health.State != cluster.Healthy })
+		})
+		f.Stop()
+		for _, m := range withdrawn {
+			if m.observer.Rounds() > 0 {
+				t.Errorf("cluster %s was asked after it was replaced", m.name)
+			}
+		}
 	})
-	f.Stop()
-	for _, m := range withdrawn {
-		if m.observer.Rounds() > 0 {
-			t.Errorf("cluster %s was asked after it was replaced", m.name)
-		}
-	}
 }

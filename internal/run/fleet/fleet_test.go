@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -16,16 +15,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // settings returns settings for the clusters, with latency probes every 100 ms.
-func settings(clusters map[string]*fake.Cluster) Settings {
+func settings(t *testing.T, clusters map[string]*fake.Cluster) Settings {
 	s := Settings{Schedule: Schedule{
 		HealthInterval: time.Minute, MetricsInterval: time.Second, Probe: Probe{Enabled: true, Samples: 10},
 	}}
 	for name, c := range clusters {
 		s.Clusters = append(s.Clusters, config.Cluster{
 			Name: name, Endpoints: c.Endpoints(), DialTimeout: 5 * time.Second, Labels: map[string]string{"env": name},
+			Network: simulated.Network(t),
 		})
 	}
 	return s
@@ -62,107 +63,119 @@ func (r *recorder) ForgetCluster(cluster string)  { r.note(cluster, "gone") }
 // TestLifeOfAFleet: clusters are found by name, can be added and removed, and
 // leave nothing behind.
 func TestLifeOfAFleet(t *testing.T) {
-	red, blue := fake.New(t, 3), fake.New(t, 1)
-	before := runtime.NumGoroutine()
-	sink := &recorder{}
-	f := New(Options{Sink: sink})
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": red})))
+	simulated.Run(t, func(t *testing.T) {
+		red, blue := fake.New(t, 3), fake.New(t, 1)
+		sink := &recorder{}
+		f := New(Options{Sink: sink})
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": red})))
 
-	if v := f.Latest()[0]; f.Ready() || !v.Verdict.Start.IsZero() || v.Verdict.Cluster != "red" || v.Health.State != cluster.HealthUnknown {
-		t.Errorf("before the first round: ready %v, %+v", f.Ready(), v.Health)
-	}
-	f.Start()
-	etcdtest.Eventually(t, 10*time.Second, "readiness", f.Ready)
-	v, err := f.View(t.Context(), "red")
-	if err != nil || v.Health.State != cluster.Healthy || len(v.Quotas) != 3 || v.Labels["env"] != "red" || !slices.Equal(v.LabelNames, []string{"env"}) {
-		t.Errorf("%v, %+v, quotas %v, labels %v", err, v.Health, v.Quotas, v.Labels)
-	}
-	if latest := f.Latest()[0]; latest.Verdict.Start.Before(v.Verdict.Start) || latest.Health.State != cluster.Healthy {
-		t.Errorf("the latest view is from %v, but there was one from %v", latest.Verdict.Start, v.Verdict.Start)
-	}
-	if _, err := f.View(t.Context(), "blue"); !errors.Is(err, ErrUnknownCluster) {
-		t.Errorf("unknown cluster: %v", err)
-	}
-	etcdtest.Eventually(t, 10*time.Second, "samples", func() bool { return sink.of("red") == "sample" })
+		if v := f.Latest()[0]; f.Ready() || !v.Verdict.Start.IsZero() || v.Verdict.Cluster != "red" || v.Health.State != cluster.HealthUnknown {
+			t.Errorf("before the first round: ready %v, %+v", f.Ready(), v.Health)
+		}
+		f.Start()
+		etcdtest.Eventually(t, 10*time.Second, "readiness", f.Ready)
+		v, err := f.View(t.Context(), "red")
+		if err != nil || v.Health.State != cluster.Healthy || len(v.Quotas) != 3 || v.Labels["env"] != "red" || !slices.Equal(v.LabelNames, []string{"env"}) {
+			t.Errorf("%v, %+v, quotas %v, labels %v", err, v.Health, v.Quotas, v.Labels)
+		}
+		if latest := f.Latest()[0]; latest.Verdict.Start.Before(v.Verdict.Start) || latest.Health.State != cluster.Healthy {
+			t.Errorf("the latest view is from %v, but there was one from %v", latest.Verdict.Start, v.Verdict.Start)
+		}
+		if _, err := f.View(t.Context(), "blue"); !errors.Is(err, ErrUnknownCluster) {
+			t.Errorf("unknown cluster: %v", err)
+		}
+		etcdtest.Eventually(t, 10*time.Second, "samples", func() bool { return sink.of("red") == "sample" })
 
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"blue": blue})))
-	if names := f.Names(); !slices.Equal(names, []string{"blue"}) {
-		t.Errorf("clusters after the change: %v", names)
-	}
-	etcdtest.Eventually(t, 10*time.Second, "red to be forgotten", func() bool { return sink.of("red") == "gone" })
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"blue": blue})))
+		if names := f.Names(); !slices.Equal(names, []string{"blue"}) {
+			t.Errorf("clusters after the change: %v", names)
+		}
+		etcdtest.Eventually(t, 10*time.Second, "red to be forgotten", func() bool { return sink.of("red") == "gone" })
 
-	etcdtest.Eventually(t, 10*time.Second, "only the member of blue to be counted", func() bool { return f.size.members.Load() == 1 })
+		etcdtest.Eventually(t, 10*time.Second, "only the member of blue to be counted", func() bool { return f.size.members.Load() == 1 })
 
-	f.Stop()
-	if n := f.size.members.Load(); n != 0 {
-		t.Errorf("a stopped fleet still has %d members", n)
-	}
-	if got := sink.of("blue"); got != "gone" {
-		t.Errorf("Stop returned before blue was closed: %s", got)
-	}
-	if err := f.Apply(settings(map[string]*fake.Cluster{"red": red})); err == nil || len(f.Names()) > 0 {
-		t.Errorf("a stopped fleet accepts clusters: %v, %v", err, f.Names())
-	}
-	etcdtest.Eventually(t, 10*time.Second, "all goroutines to end", func() bool { return runtime.NumGoroutine() <= before })
+		f.Stop()
+		if n := f.size.members.Load(); n != 0 {
+			t.Errorf("a stopped fleet still has %d members", n)
+		}
+		if got := sink.of("blue"); got != "gone" {
+			t.Errorf("Stop returned before blue was closed: %s", got)
+		}
+		if err := f.Apply(settings(t, map[string]*fake.Cluster{"red": red})); err == nil || len(f.Names()) > 0 {
+			t.Errorf("a stopped fleet accepts clusters: %v, %v", err, f.Names())
+		}
+
+		// simulated.Run fails if a goroutine is left.
+		time.Sleep(10 * time.Second)
+		for _, m := range slices.Concat(red.Servers(), blue.Servers()) {
+			if open, _ := m.Connections(); open > 0 {
+				t.Errorf("%d connections to %s are left", open, m.URL)
+			}
+		}
+	})
 }
 
 // TestApplyAllOrNothing: if one cluster cannot be created, the others stay as
 // they were.
 func TestApplyAllOrNothing(t *testing.T) {
 	t.Parallel()
-	f := New(Options{})
-	defer f.Stop()
-	good := settings(map[string]*fake.Cluster{"good": fake.New(t, 1)})
-	etcdtest.OK(t, f.Apply(good))
-	bad := good
-	bad.Clusters = append(slices.Clone(good.Clusters), config.Cluster{
-		Name: "bad", Endpoints: []string{"https://127.0.0.1:1"}, TLS: config.TLS{CAFile: "/does/not/exist"},
+	simulated.Run(t, func(t *testing.T) {
+		f := New(Options{})
+		defer f.Stop()
+		good := settings(t, map[string]*fake.Cluster{"good": fake.New(t, 1)})
+		etcdtest.OK(t, f.Apply(good))
+		bad := good
+		bad.Clusters = append(slices.Clone(good.Clusters), config.Cluster{
+			Name: "bad", Endpoints: []string{"https://127.0.0.1:1"}, TLS: config.TLS{CAFile: "/does/not/exist"},
+		})
+		bad.Clusters[0].Labels = map[string]string{"env": "other"}
+		if err := f.Apply(bad); err == nil || !strings.Contains(err.Error(), "cluster bad") {
+			t.Errorf("Apply: %v", err)
+		}
+		if all := f.Configs(); len(all) != 1 || all[0].Labels["env"] != "good" {
+			t.Errorf("the settings were applied partially: %+v", all)
+		}
 	})
-	bad.Clusters[0].Labels = map[string]string{"env": "other"}
-	if err := f.Apply(bad); err == nil || !strings.Contains(err.Error(), "cluster bad") {
-		t.Errorf("Apply: %v", err)
-	}
-	if all := f.Configs(); len(all) != 1 || all[0].Labels["env"] != "good" {
-		t.Errorf("the settings were applied partially: %+v", all)
-	}
 }
 
 // TestMetricsAreReadToTheEnd: a cluster stays open until its metrics have been
 // read.
 func TestMetricsAreReadToTheEnd(t *testing.T) {
 	t.Parallel()
-	c := fake.New(t, 1)
-	exposition := strings.Repeat("# HELP x y\n", 100_000)
-	c.Expose(exposition)
-	f := New(Options{})
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": c})))
-	f.Views(t.Context())
-	member := cluster.ID(c.Server(0).ID)
-	for _, missing := range []struct {
-		cluster string
-		member  cluster.ID
-		want    error
-	}{{"blue", member, ErrUnknownCluster}, {"red", 1, ErrUnknownMember}} {
-		if _, err := f.MemberMetrics(t.Context(), missing.cluster, missing.member); !errors.Is(err, missing.want) {
-			t.Errorf("%+v: %v", missing, err)
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 1)
+		exposition := strings.Repeat("# HELP x y\n", 100_000)
+		c.Expose(exposition)
+		f := New(Options{})
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
+		f.Views(t.Context())
+		member := cluster.ID(c.Server(0).ID)
+		for _, missing := range []struct {
+			cluster string
+			member  cluster.ID
+			want    error
+		}{{"blue", member, ErrUnknownCluster}, {"red", 1, ErrUnknownMember}} {
+			if _, err := f.MemberMetrics(t.Context(), missing.cluster, missing.member); !errors.Is(err, missing.want) {
+				t.Errorf("%+v: %v", missing, err)
+			}
 		}
-	}
-	body, err := f.MemberMetrics(t.Context(), "red", member)
-	etcdtest.OK(t, err)
-	stopped := make(chan struct{})
-	go func() { defer close(stopped); f.Stop() }()
-	etcdtest.Eventually(t, 10*time.Second, "the fleet to stop", func() bool { return len(f.Names()) == 0 })
-	text, err := io.ReadAll(body)
-	if err != nil || len(text) < len(exposition) {
-		t.Errorf("%d bytes of %d: %v", len(text), len(exposition), err)
-	}
-	select {
-	case <-stopped:
-		t.Error("the fleet has stopped while metrics were still being read")
-	default:
-	}
-	etcdtest.OK(t, body.Close())
-	<-stopped
+		body, err := f.MemberMetrics(t.Context(), "red", member)
+		etcdtest.OK(t, err)
+		stopped := make(chan struct{})
+		go func() { defer close(stopped); f.Stop() }()
+		etcdtest.Eventually(t, 10*time.Second, "the fleet to stop", func() bool { return len(f.Names()) == 0 })
+		text, err := io.ReadAll(body)
+		if err != nil || len(text) < len(exposition) {
+			t.Errorf("%d bytes of %d: %v", len(text), len(exposition), err)
+		}
+		select {
+		case <-stopped:
+			t.Error("the fleet has stopped while metrics were still being read")
+		default:
+		}
+		etcdtest.OK(t, body.Close())
+		<-stopped
+	})
 }
 
 // TestDisks: only recent observations in the histograms count.
@@ -243,12 +256,15 @@ func TestUsage(t *testing.T) {
 // TestHistoryWithoutCallers: history has a point for every interval, even if nobody asks
 // for a round and the next check is a minute away.
 func TestHistoryWithoutCallers(t *testing.T) {
-	f := New(Options{})
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": fake.New(t, 1)})))
-	f.Start()
-	defer f.Stop()
-	etcdtest.Eventually(t, 30*time.Second, "three points", func() bool {
-		points, err := f.History("red", time.Time{})
-		return err == nil && len(points) >= 3
+	simulated.Run(t, func(t *testing.T) {
+		f := New(Options{})
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": fake.New(t, 1)})))
+		f.Start()
+		defer f.Stop()
+
+		time.Sleep(2500 * time.Millisecond)
+		if points, err := f.History("red", time.Time{}); err != nil || len(points) != 3 {
+			t.Errorf("%d points, want 3: %v", len(points), err)
+		}
 	})
 }

@@ -12,42 +12,44 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // TestRecent: any number of concurrent callers cost etcd a single round.
 func TestRecent(t *testing.T) {
 	t.Parallel()
-	events := store.NewEvents(0, time.Now(), nil)
-	f := New(Options{Events: events})
-	defer f.Stop()
-	s := settings(map[string]*fake.Cluster{"red": fake.New(t, 3)})
-	etcdtest.OK(t, f.Apply(s))
-	const hour = time.Hour
-	first := f.Recent(t.Context(), hour)[0]
-	if first.Health.State != cluster.Healthy || first.Rounds != 1 {
-		t.Fatalf("the first caller got %+v of round %d", first.Health, first.Rounds)
-	}
-	for range 100 {
-		v, err := f.RecentView(t.Context(), "red", hour)
-		if err != nil || !v.Verdict.Start.Equal(first.Verdict.Start) || f.monitors[0].observer.Rounds() != 1 {
-			t.Fatalf("another round: %v, %v, then %v", err, first.Verdict.Start, v.Verdict.Start)
+	simulated.Run(t, func(t *testing.T) {
+		events := store.NewEvents(0, time.Now(), nil)
+		f := New(Options{Events: events})
+		defer f.Stop()
+		s := settings(t, map[string]*fake.Cluster{"red": fake.New(t, 3)})
+		etcdtest.OK(t, f.Apply(s))
+		const hour = time.Hour
+		first := f.Recent(t.Context(), hour)[0]
+		if first.Health.State != cluster.Healthy || first.Rounds != 1 {
+			t.Fatalf("the first caller got %+v of round %d", first.Health, first.Rounds)
 		}
-	}
-	etcdtest.Eventually(t, 10*time.Second, "a new round", func() bool { // callers do not wait long for it
-		v, _ := f.RecentView(t.Context(), "red", 0)
-		return v.Verdict.Start.After(first.Verdict.Start)
+		for range 100 {
+			v, err := f.RecentView(t.Context(), "red", hour)
+			if err != nil || !v.Verdict.Start.Equal(first.Verdict.Start) || f.monitors[0].observer.Rounds() != 1 {
+				t.Fatalf("another round: %v, %v, then %v", err, first.Verdict.Start, v.Verdict.Start)
+			}
+		}
+		if v, _ := f.RecentView(t.Context(), "red", 0); v.Rounds != 2 || !v.Verdict.Start.After(first.Verdict.Start) {
+			t.Errorf("a caller that accepts no age got round %d of %v", v.Rounds, v.Verdict.Start)
+		}
+		s.Clusters[0].Labels = map[string]string{"env": "other"}
+		etcdtest.OK(t, f.Apply(s))
+		if v, _ := f.RecentView(t.Context(), "red", hour); v.Labels["env"] != "other" {
+			t.Errorf("after a reload the labels are %v", v.Labels)
+		}
+		if _, err := f.RecentView(t.Context(), "blue", hour); !errors.Is(err, ErrUnknownCluster) {
+			t.Errorf("unknown cluster: %v", err)
+		}
+		if list, _ := events.List(store.EventFilter{}); len(list) != 1 || list[0].Type != store.ClusterConnected || list[0].Cluster != "red" {
+			t.Errorf("events: %+v", list)
+		}
 	})
-	s.Clusters[0].Labels = map[string]string{"env": "other"}
-	etcdtest.OK(t, f.Apply(s))
-	if v, _ := f.RecentView(t.Context(), "red", hour); v.Labels["env"] != "other" {
-		t.Errorf("after a reload the labels are %v", v.Labels)
-	}
-	if _, err := f.RecentView(t.Context(), "blue", hour); !errors.Is(err, ErrUnknownCluster) {
-		t.Errorf("unknown cluster: %v", err)
-	}
-	if list, _ := events.List(store.EventFilter{}); len(list) != 1 || list[0].Type != store.ClusterConnected || list[0].Cluster != "red" {
-		t.Errorf("events: %+v", list)
-	}
 }
 
 // After two of three members have stopped to answer, a healthy cluster is reported
@@ -55,34 +57,36 @@ func TestRecent(t *testing.T) {
 // callers do not wait for members that do not answer.
 func TestGoodNewsIsRecent(t *testing.T) {
 	t.Parallel()
-	c := fake.New(t, 3)
-	f := New(Options{})
-	defer f.Stop()
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": c})))
-	if v := f.Recent(t.Context(), 0)[0]; v.Health.State != cluster.Healthy {
-		t.Fatalf("it begins with %+v", v.Health)
-	}
-	c.Server(0).Tell(fake.Script{Before: fake.Silent})
-	c.Server(1).Tell(fake.Script{Before: fake.Silent})
-	c.Server(2).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
-		if strings.HasSuffix(method, "Range") { // it has no quorum for its reads
-			return fake.Silent(ctx, method)
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 3)
+		f := New(Options{})
+		defer f.Stop()
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
+		if v := f.Recent(t.Context(), 0)[0]; v.Health.State != cluster.Healthy {
+			t.Fatalf("it begins with %+v", v.Health)
 		}
-		return nil
-	}})
-	for end := time.Now().Add(10 * time.Second); ; {
-		asked := time.Now()
-		v := f.Recent(t.Context(), time.Second)[0]
-		if age := asked.Sub(v.Verdict.Start); v.Health.State == cluster.Healthy && age > 2*time.Second {
-			t.Fatalf("healthy, from a round that began %v before the request", age)
+		c.Server(0).Tell(fake.Script{Before: fake.Silent})
+		c.Server(1).Tell(fake.Script{Before: fake.Silent})
+		c.Server(2).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+			if strings.HasSuffix(method, "Range") { // it has no quorum for its reads
+				return fake.Silent(ctx, method)
+			}
+			return nil
+		}})
+		for end := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+			asked := time.Now()
+			v := f.Recent(t.Context(), time.Second)[0]
+			if age := asked.Sub(v.Verdict.Start); v.Health.State == cluster.Healthy && age > 1500*time.Millisecond {
+				t.Fatalf("healthy, from a round that began %v before the request", age)
+			}
+			if v.Verdict.HasQuorum.OK && !v.Verdict.HasQuorum.V {
+				break
+			}
+			if asked.After(end) {
+				t.Fatalf("still %+v", v.Health)
+			}
 		}
-		if v.Verdict.HasQuorum.OK && !v.Verdict.HasQuorum.V {
-			break
-		}
-		if asked.After(end) {
-			t.Fatalf("still %+v", v.Health)
-		}
-	}
+	})
 }
 
 // Old Views are repeated only if they cannot mislead.
@@ -132,21 +136,25 @@ func TestOldViews(t *testing.T) {
 // noticed before they could answer.
 func TestDistantMembersBesideADeadOne(t *testing.T) {
 	t.Parallel()
-	c := fake.New(t, 3)
-	etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
-	for i := range 2 {
-		c.Server(i).Tell(fake.Script{Delay: 150 * time.Millisecond})
-	}
-	f := New(Options{})
-	defer f.Stop()
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"red": c})))
-	for range 3 {
-		asked := time.Now()
-		v := f.Recent(t.Context(), 0)[0]
-		inTime := time.Since(asked) < Silence // otherwise the machine is too busy to tell
-		if inTime && (!v.Verdict.HasQuorum.V || v.Health.State != cluster.Degraded) {
-			t.Errorf("%+v", v.Health)
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 3)
+		etcdtest.OK(t, c.Server(2).Wire(fake.Refuse))
+		for i := range 2 {
+			c.Server(i).Tell(fake.Script{Delay: 150 * time.Millisecond})
 		}
-		time.Sleep(maxHealthyAge)
-	}
+		f := New(Options{})
+		defer f.Stop()
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
+		for range 3 {
+			asked := time.Now()
+			v := f.Recent(t.Context(), 0)[0]
+			if took := time.Since(asked); took >= Silence {
+				t.Errorf("the caller waited for %v", took)
+			}
+			if !v.Verdict.HasQuorum.V || v.Health.State != cluster.Degraded {
+				t.Errorf("%+v", v.Health)
+			}
+			time.Sleep(maxHealthyAge)
+		}
+	})
 }

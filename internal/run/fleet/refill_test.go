@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // partly is an archive that returns one point.
@@ -83,14 +84,16 @@ func (a askedArchive) Past(ctx context.Context, s store.Span) (store.Past, error
 // Loading history takes whole cores, which the first connections need.
 func TestRefillsWaitForTheFirstRounds(t *testing.T) {
 	t.Parallel()
-	distant, ready := fake.New(t, 1), make(chan bool, 1)
-	distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
-	var f *Fleet
-	f = New(Options{Archive: askedArchive{asked: func() { ready <- f.Ready() }}})
-	defer f.Stop()
-	etcdtest.OK(t, f.Apply(settings(map[string]*fake.Cluster{"blue": distant})))
-	f.Start()
-	if !<-ready {
-		t.Error("history was loaded before the first round had ended")
-	}
+	simulated.Run(t, func(t *testing.T) {
+		distant, ready := fake.New(t, 1), make(chan bool, 1)
+		distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
+		var f *Fleet
+		f = New(Options{Archive: askedArchive{asked: func() { ready <- f.Ready() }}})
+		defer f.Stop()
+		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"blue": distant})))
+		f.Start()
+		if !<-ready {
+			t.Error("history was loaded before the first round had ended")
+		}
+	})
 }

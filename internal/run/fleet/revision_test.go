@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -37,7 +38,9 @@ func newMarked(t *testing.T, o Options, endpoints []string, auth config.Auth) ma
 	f := New(o)
 	t.Cleanup(f.Stop)
 	etcdtest.OK(t, f.Apply(Settings{
-		Clusters: []config.Cluster{{Name: "test", Endpoints: urls, DialTimeout: 5 * time.Second, Auth: auth}},
+		Clusters: []config.Cluster{{
+			Name: "test", Endpoints: urls, DialTimeout: 5 * time.Second, Auth: auth, Network: simulated.Network(t),
+		}},
 		Schedule: Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour},
 	}))
 	return marked{f, t, o.Events}
@@ -170,17 +173,19 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 }
 
 func TestRevisionCostsNoRequests(t *testing.T) {
-	c := fake.New(t, 3)
-	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
-	m.readsAll(3)
-	before := c.Calls()
-	for range 10 {
-		m.Views(t.Context())
-	}
-	after := c.Calls()
-	if reads, statuses := after["KV/Range"]-before["KV/Range"], after["Maintenance/Status"]-before["Maintenance/Status"]; reads != 30 || statuses != 30 {
-		t.Errorf("ten rounds made %d reads and %d Status calls", reads, statuses)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 3)
+		m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
+		m.readsAll(3)
+		before := c.Calls()
+		for range 10 {
+			m.Views(t.Context())
+		}
+		after := c.Calls()
+		if reads, statuses := after["KV/Range"]-before["KV/Range"], after["Maintenance/Status"]-before["Maintenance/Status"]; reads != 30 || statuses != 30 {
+			t.Errorf("ten rounds made %d reads and %d Status calls", reads, statuses)
+		}
+	})
 }
 
 // TestSoakRevisionCosts counts the reads of rounds that follow each other at once under load, which is
@@ -203,22 +208,24 @@ func TestSoakRevisionCosts(t *testing.T) {
 }
 
 func TestRevisionMarkSurvivesAReload(t *testing.T) {
-	m := newMarked(t, Options{}, fake.New(t, 3).Endpoints(), config.Auth{})
-	m.monitors[0].observer.Resume(cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
-	m.reports("revision_went_back", "")
-	reload := func(endpoints []string) View {
-		c := m.Configs()[0]
-		c.Endpoints, c.DialTimeout = endpoints, c.DialTimeout+time.Second
-		etcdtest.OK(t, m.Apply(Settings{Clusters: []config.Cluster{c}, Schedule: m.schedule}))
-		return m.readsAll(3)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		m := newMarked(t, Options{}, fake.New(t, 3).Endpoints(), config.Auth{})
+		m.monitors[0].observer.Resume(cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
+		m.reports("revision_went_back", "")
+		reload := func(endpoints []string) View {
+			c := m.Configs()[0]
+			c.Endpoints, c.DialTimeout = endpoints, c.DialTimeout+time.Second
+			etcdtest.OK(t, m.Apply(Settings{Clusters: []config.Cluster{c}, Schedule: m.schedule}))
+			return m.readsAll(3)
+		}
 
-	if v := reload(m.Configs()[0].Endpoints); len(v.Mark.Findings) != 1 {
-		t.Errorf("with another timeout: %+v", v.Mark)
-	}
-	if v := reload(fake.New(t, 3).Endpoints()); len(v.Mark.Findings) != 0 {
-		t.Errorf("with other endpoints: %+v", v.Mark)
-	}
+		if v := reload(m.Configs()[0].Endpoints); len(v.Mark.Findings) != 1 {
+			t.Errorf("with another timeout: %+v", v.Mark)
+		}
+		if v := reload(fake.New(t, 3).Endpoints()); len(v.Mark.Findings) != 0 {
+			t.Errorf("with other endpoints: %+v", v.Mark)
+		}
+	})
 }
 
 // lateArchive has one mark, and fails until it is open.
@@ -241,18 +248,20 @@ func (a *lateArchive) Records(context.Context, store.RecordFilter) ([]store.Reco
 }
 
 func TestRevisionMarkArrivesLate(t *testing.T) {
-	mark, err := store.MarkRecord("test", time.Now(), cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
-	etcdtest.OK(t, err)
-	archive := &lateArchive{mark: mark}
-	m := newMarked(t, Options{Archive: archive, Records: archive}, fake.New(t, 3).Endpoints(), config.Auth{})
-	m.Start()
-	if m.readsAll(3); archive.kept.Load() > 0 {
-		t.Error("the stored mark was overwritten before it was read")
-	}
+	simulated.Run(t, func(t *testing.T) {
+		mark, err := store.MarkRecord("test", time.Now(), cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
+		etcdtest.OK(t, err)
+		archive := &lateArchive{mark: mark}
+		m := newMarked(t, Options{Archive: archive, Records: archive}, fake.New(t, 3).Endpoints(), config.Auth{})
+		m.Start()
+		if m.readsAll(3); archive.kept.Load() > 0 {
+			t.Error("the stored mark was overwritten before it was read")
+		}
 
-	archive.open.Store(true)
-	etcdtest.Eventually(t, time.Minute, "the new mark to be stored", func() bool { return archive.kept.Load() > 0 })
-	m.reports("revision_went_back", "")
+		archive.open.Store(true)
+		etcdtest.Eventually(t, time.Minute, "the new mark to be stored", func() bool { return archive.kept.Load() > 0 })
+		m.reports("revision_went_back", "")
+	})
 }
 
 func TestRevisionWalk(t *testing.T) {

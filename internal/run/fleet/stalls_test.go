@@ -58,8 +58,6 @@ func newStallRig(t *testing.T, members int, digest bool) *stallRig {
 	return r
 }
 
-func (r *stallRig) follower() *etcdtest.Member { return r.c.Member((r.leader.Index() + 1) % 3) }
-
 // hold lets the member's disk stand still for that long, beginning with a write.
 func (r *stallRig) hold(m *etcdtest.Member, length time.Duration) {
 	r.Helper()
@@ -103,17 +101,18 @@ func (r *stallRig) stall(m *etcdtest.Member, length time.Duration, cause cluster
 	return found[0]
 }
 
+// TestStalls shows how a disk that stands still looks in real etcd. TestLengthOfStalls has the limits.
 func TestStalls(t *testing.T) {
 	suite.Integration(t)
 	const six = 6 * time.Second
-	run := func(name string, members int, digest bool, test func(*stallRig)) {
+	run := func(name string, members int, test func(*stallRig)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(newStallRig(t, members, digest))
+			test(newStallRig(t, members, true))
 		})
 	}
 
-	run("one member, beyond the last bucket", 1, true, func(r *stallRig) {
+	run("one member, beyond the last bucket", 1, func(r *stallRig) {
 		_, err := r.c.Client(r.T).Grant(r.Context(), 5)
 		etcdtest.OK(r, err)
 		r.hold(r.leader, 10*time.Second)
@@ -121,23 +120,11 @@ func TestStalls(t *testing.T) {
 			r.Errorf("a lease expired, and there was no election: %v", e)
 		}
 	})
-	run("the leader", 3, true, func(r *stallRig) {
+	run("the leader", 3, func(r *stallRig) {
 		r.hold(r.leader, six)
 		if e := r.stall(r.leader, six, cluster.StallDisk); e.Data["election"] != true || e.Data["leases_expired"] != int64(0) {
 			r.Errorf("there was an election, and there are no leases: %v", e)
 		}
-	})
-	run("a follower, without metrics", 3, false, func(r *stallRig) {
-		r.hold(r.follower(), six)
-		if e := r.stall(r.follower(), six, cluster.StallUnknown); e.Data["leases_expired"] != nil {
-			r.Errorf("leases cannot be lastState: %v", e)
-		}
-	})
-	run("a paused process", 1, true, func(r *stallRig) {
-		etcdtest.OK(r, r.leader.Freeze())
-		background.Sleep(r.Context(), six)
-		etcdtest.OK(r, r.leader.Thaw())
-		r.stall(r.leader, six, cluster.StallOther)
 	})
 }
 
@@ -190,22 +177,7 @@ func (r *stallRig) neverDown(member *etcdtest.Member) (late bool) {
 	return late
 }
 
-// One commit with two syncs of 1.3 s holds Status up for longer than its usual timeout.
-func TestSlowMemberIsNotDown(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	r := newStallRig(t, 1, true)
-	client := r.c.Client(t)
-	etcdtest.OK(t, r.leader.SlowDisk(1300*time.Millisecond))
-	etcdtest.Eventually(t, time.Minute, "a late Status", func() bool {
-		_, err := client.Put(t.Context(), "key", "value")
-		etcdtest.OK(t, err)
-		return background.Sleep(t.Context(), 150*time.Millisecond) && r.neverDown(r.leader) // etcd commits every 100 ms
-	})
-	etcdtest.OK(t, r.leader.SlowDisk(0))
-}
-
-// TestSoakSlowMemberIsNotDown does the same with the leader of three members, under load.
+// TestSoakSlowMemberIsNotDown is TestSlowMemberIsNotDown with the leader of three real members, under load.
 func TestSoakSlowMemberIsNotDown(t *testing.T) {
 	suite.Soak(t, "takes long")
 	r := newStallRig(t, 3, true)

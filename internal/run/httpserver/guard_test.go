@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/bcrypt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // users is a basic_auth_users section for one user.
@@ -57,9 +59,10 @@ func authorized(s *served, state *tls.ConnectionState, user, password string) bo
 }
 
 func overTLS(t *testing.T, c *tls.Config, http2 bool) *http.Client {
-	tr := &http.Transport{TLSClientConfig: c, ForceAttemptHTTP2: http2}
-	t.Cleanup(tr.CloseIdleConnections)
-	return &http.Client{Transport: tr}
+	client := simulated.Client(t)
+	tr := client.Transport.(*http.Transport)
+	tr.TLSClientConfig, tr.ForceAttemptHTTP2 = c, http2
+	return client
 }
 
 func TestTLSAndBasicAuth(t *testing.T) {
@@ -242,6 +245,9 @@ func TestUnknownUsersTakeAsLong(t *testing.T) {
 	}
 	// The correct password of another user is rejected too, and takes just as long.
 	known, unknown, again := took("u", "wrong"), took("x", "p"), took("x", "p")
+	for range 10 { // A busy machine only adds time, so the minimum is the cost of the hash.
+		known = min(known, took("u", "wrong"))
+	}
 	if unknown < known/10 || again < known/10 {
 		t.Errorf("an unknown user takes %v and %v, a known one %v", unknown, again, known)
 	}

@@ -11,56 +11,65 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A client that stops reading occupies one connection until the write timeout, and does not
 // affect others.
 func TestSlowReader(t *testing.T) {
-	failed := make(chan error, 1)
-	s := serve(t, Options{WriteTimeout: 500 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/big" {
-			hello(w, r)
-			return
-		}
-		chunk := make([]byte, 1<<20)
-		for {
-			if _, err := w.Write(chunk); err != nil {
-				failed <- err
+	simulated.Run(t, func(t *testing.T) {
+		failed := make(chan error, 1)
+		s := serve(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/big" {
+				hello(w, r)
 				return
 			}
+			chunk := make([]byte, 1<<20)
+			for {
+				if _, err := w.Write(chunk); err != nil {
+					failed <- err
+					return
+				}
+			}
+		})
+		c, err := simulated.Dial(t, s.Addrs()[0].String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		fmt.Fprint(c, "GET /big HTTP/1.1\r\nHost: localhost\r\n\r\n") // and never reads
+		client, began := fresh(t), time.Now()
+		for range 20 {
+			if code, body, _ := get(t, client, s.url); code != http.StatusOK || body != "hello" {
+				t.Errorf("another client gets %d %q", code, body)
+			}
+		}
+
+		<-failed
+		if took := time.Since(began); took != defaultWriteTimeout+simulated.RoundTrip/2 {
+			t.Errorf("the stalled response was cut off after %v", took)
 		}
 	})
-	c, err := net.Dial("tcp", s.Addrs()[0].String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	fmt.Fprint(c, "GET /big HTTP/1.1\r\nHost: localhost\r\n\r\n") // and never reads
-	client := fresh(t)
-	for range 20 {
-		if code, body, _ := get(t, client, s.url); code != http.StatusOK || body != "hello" {
-			t.Errorf("another client gets %d %q", code, body)
-		}
-	}
-	select {
-	case <-failed:
-	case <-time.After(10 * time.Second):
-		t.Error("the stalled response was not cut off")
-	}
 }
 
 func TestSlowHeader(t *testing.T) {
-	s := serve(t, Options{}, hello, func(srv *http.Server) { srv.ReadHeaderTimeout = 200 * time.Millisecond })
-	c, err := net.Dial("tcp", s.Addrs()[0].String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	fmt.Fprint(c, "GET / HTTP/1.1\r\nX-Slow: ")
-	c.SetReadDeadline(time.Now().Add(10 * time.Second))
-	if _, err := io.ReadAll(c); err != nil {
-		t.Errorf("the connection was not closed: %v", err)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		s := serve(t, Options{}, hello)
+		c, err := simulated.Dial(t, s.Addrs()[0].String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		fmt.Fprint(c, "GET / HTTP/1.1\r\nX-Slow: ")
+
+		began := time.Now()
+		_, err = io.ReadAll(c)
+		if took := time.Since(began); err != nil || took != readHeaderTimeout+simulated.RoundTrip/2 {
+			t.Errorf("the connection was closed after %v: %v", took, err)
+		}
+	})
 }
 
 func TestDefaults(t *testing.T) {
@@ -89,7 +98,7 @@ func TestDefaults(t *testing.T) {
 // dial opens a connection, and sends a request if path is not empty.
 func dial(t *testing.T, s *served, path string) net.Conn {
 	t.Helper()
-	c, err := net.Dial("tcp", s.Addrs()[0].String())
+	c, err := simulated.Dial(t, s.Addrs()[0].String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,9 +109,9 @@ func dial(t *testing.T, s *served, path string) net.Conn {
 	return c
 }
 
-// closed reports whether the server closes a connection soon.
+// closed reports whether the server has closed a connection.
 func closed(c net.Conn) bool {
-	c.SetReadDeadline(time.Now().Add(10 * time.Second))
+	c.SetReadDeadline(time.Now().Add(simulated.RoundTrip))
 	_, err := io.Copy(io.Discard, c)
 	netErr, ok := errors.AsType[net.Error](err)
 	return !ok || !netErr.Timeout()
@@ -111,60 +120,70 @@ func closed(c net.Conn) bool {
 // Open connections never block new ones: beyond the limit, the oldest is closed, idle ones
 // first.
 func TestConnectionLimit(t *testing.T) {
-	release := make(chan struct{})
-	s := serve(t, Options{MaxConnections: 4}, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/wait" {
-			select {
-			case <-release:
-			case <-r.Context().Done():
+	simulated.Run(t, func(t *testing.T) {
+		release := make(chan struct{})
+		s := serve(t, Options{MaxConnections: 4}, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/wait" {
+				select {
+				case <-release:
+				case <-r.Context().Done():
+				}
+			}
+			hello(w, r)
+		})
+		busy := dial(t, s, "/wait")
+		eventually(t, "the first is being answered", func() bool { return s.inFlight.count() == 1 })
+		idle := dial(t, s, "")
+		time.Sleep(firstRequestGrace)
+		for range 20 {
+			if code, _, _ := get(t, fresh(t), s.url); code != http.StatusOK {
+				t.Errorf("with an idle connection: %d", code)
 			}
 		}
-		hello(w, r)
-	})
-	busy := dial(t, s, "/wait")
-	eventually(t, "the first is being answered", func() bool { return s.inFlight.count() == 1 })
-	idle := dial(t, s, "")
-	time.Sleep(firstRequestGrace)
-	for range 20 {
-		if code, _, _ := get(t, fresh(t), s.url); code != http.StatusOK {
-			t.Errorf("with an idle connection: %d", code)
+		if !closed(idle) {
+			t.Error("the idle connection is still there")
 		}
-	}
-	if !closed(idle) {
-		t.Error("the idle connection is still there")
-	}
-	close(release)
-	if resp, err := http.ReadResponse(bufio.NewReader(busy), nil); err != nil {
-		t.Errorf("a busy connection was closed before the idle one: %v", err)
-	} else {
-		resp.Body.Close()
-	}
+		close(release)
+		if resp, err := http.ReadResponse(bufio.NewReader(busy), nil); err != nil {
+			t.Errorf("a busy connection was closed before the idle one: %v", err)
+		} else {
+			resp.Body.Close()
+		}
+	})
 }
 
 // The same if all connections are busy.
 func TestConnectionLimitAllBusy(t *testing.T) {
-	s := serve(t, Options{MaxConnections: 3}, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/wait" {
-			<-r.Context().Done()
+	simulated.Run(t, func(t *testing.T) {
+		s := serve(t, Options{MaxConnections: 3}, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/wait" {
+				<-r.Context().Done()
+			}
+			hello(w, r)
+		})
+		var busy []net.Conn
+		for i := range 3 {
+			busy = append(busy, dial(t, s, "/wait"))
+			eventually(t, "it is being answered", func() bool { return s.inFlight.count() == i+1 })
 		}
-		hello(w, r)
+		if code, _, _ := get(t, fresh(t), s.url); code != http.StatusOK {
+			t.Errorf("with busy connections: %d", code)
+		}
+		if !closed(busy[0]) {
+			t.Error("the connection that was busy for longest is still open")
+		}
+		eventually(t, "two are still being answered", func() bool { return s.inFlight.count() == 2 })
 	})
-	var busy []net.Conn
-	for i := range 3 {
-		busy = append(busy, dial(t, s, "/wait"))
-		eventually(t, "it is being answered", func() bool { return s.inFlight.count() == i+1 })
-	}
-	if code, _, _ := get(t, fresh(t), s.url); code != http.StatusOK {
-		t.Errorf("with busy connections: %d", code)
-	}
-	if !closed(busy[0]) {
-		t.Error("the connection that was busy for longest is still open")
-	}
-	eventually(t, "two are still being answered", func() bool { return s.inFlight.count() == 2 })
 }
 
 // However many clients read nothing, a scrape is answered, and so is another client.
 func TestPlacesOfTheirOwn(t *testing.T) {
+	suite.Integration(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has a second loopback address")
+	}
+
+	release := make(chan struct{})
 	s := serve(t, Options{MaxConnections: 8, Vital: []string{"/metrics"}}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/big" {
 			for {
@@ -174,7 +193,7 @@ func TestPlacesOfTheirOwn(t *testing.T) {
 			}
 		}
 		select {
-		case <-time.After(time.Second):
+		case <-release:
 			hello(w, r)
 		case <-r.Context().Done():
 		}
@@ -182,9 +201,7 @@ func TestPlacesOfTheirOwn(t *testing.T) {
 	other := fresh(t)
 	other.Transport.(*http.Transport).DialContext = (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}).DialContext
 	clients := map[string]*http.Client{"/metrics": fresh(t), "/page": other}
-	if runtime.GOOS != "linux" { // others have no second address
-		delete(clients, "/page")
-	}
+
 	answered := make(chan string)
 	for path, client := range clients {
 		go func() {
@@ -199,6 +216,12 @@ func TestPlacesOfTheirOwn(t *testing.T) {
 	for range 40 {
 		dial(t, s, "/big")
 	}
+	// Connections are accepted in turn, so a response on one more shows that all have arrived.
+	if _, err := dial(t, s, "/big").Read(make([]byte, 1)); err != nil {
+		t.Error(err)
+	}
+
+	close(release)
 	for range clients {
 		if got := <-answered; !strings.HasSuffix(got, "<nil>") {
 			t.Error(got)
@@ -210,7 +233,7 @@ func TestPlacesOfTheirOwn(t *testing.T) {
 // the oldest ones are cut off beyond the limit.
 func TestStalledReadersShareMemory(t *testing.T) {
 	shared := make([]byte, 8<<20) // more than the kernel buffers for a client
-	s := serve(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	s := serve(t, Options{WriteTimeout: time.Hour}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/shared" {
 			_, _ = w.Write(shared)
 			return
@@ -226,17 +249,16 @@ func TestStalledReadersShareMemory(t *testing.T) {
 	for range 20 {
 		dial(t, s, "/shared")
 	}
-	eventually(t, "all are being answered", func() bool { return s.inFlight.count() == 20 })
+	eventually(t, "all are being answered", func() bool { return s.inFlight.count() == 20 && held() > 0 })
 	if h := held(); h != len(shared) {
 		t.Errorf("20 readers of the same 8 MiB hold %d bytes", h)
 	}
 	for range 10 {
-		dial(t, s, "/own")
+		if _, err := dial(t, s, "/own").Read(make([]byte, 1)); err != nil { // Its response has begun.
+			t.Fatal(err)
+		}
 	}
-	eventually(t, "the oldest are cut off", func() bool { return s.inFlight.count() == 2 })
-	if h := held(); h != maxOutgoing {
-		t.Errorf("they hold %d bytes", h)
-	}
+	eventually(t, "the oldest are cut off", func() bool { return s.inFlight.count() == 2 && held() == maxOutgoing })
 	if resp, err := fresh(t).Get(s.url + "/own"); err != nil {
 		t.Error(err)
 	} else {

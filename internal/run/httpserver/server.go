@@ -28,6 +28,8 @@ type Options struct {
 	ConfigFile      string   // exporter-toolkit's file for TLS and authentication; "" for neither
 	Tokens          []Token  // for single paths
 	Authenticator   *Authenticator
+	// Listen opens one of ListenAddresses; nil for TCP. Tests on simulated time listen in memory.
+	Listen func(address string) (net.Listener, error)
 	// Open lists paths that require no password or token, such as those of liveness
 	// probes, with the prefix.
 	Open []string
@@ -176,9 +178,15 @@ func bind(o Options) ([]net.Listener, error) {
 		}
 		return listeners, nil
 	}
+
+	listen := o.Listen
+	if listen == nil {
+		listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	}
+
 	var listeners []net.Listener
 	for _, address := range o.ListenAddresses {
-		l, err := net.Listen("tcp", address)
+		l, err := listen(address)
 		if err != nil {
 			for _, open := range listeners {
 				open.Close()

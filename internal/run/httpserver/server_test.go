@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // lines is a log that many goroutines write and a test reads.
@@ -48,11 +50,16 @@ func serve(t *testing.T, o Options, h http.HandlerFunc, change ...func(*http.Ser
 	if o.ListenAddresses == nil {
 		o.ListenAddresses = []string{"127.0.0.1:0"}
 	}
+	if simulated.Network(t) != nil {
+		o.Listen = simulated.Listener(t)
+	}
+
 	log := &lines{}
 	s, err := New(o, h, slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range change {
 		c(s.http)
 	}
@@ -88,9 +95,9 @@ func get(t *testing.T, c *http.Client, url string) (int, string, http.Header) {
 
 // fresh is a client that shares no connection with others.
 func fresh(t *testing.T) *http.Client {
-	tr := &http.Transport{}
-	t.Cleanup(tr.CloseIdleConnections)
-	return &http.Client{Transport: tr, Timeout: 20 * time.Second}
+	c := simulated.Client(t)
+	c.Timeout = 2 * time.Minute
+	return c
 }
 
 func hello(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "hello") }
@@ -98,9 +105,9 @@ func hello(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "hello") 
 // eventually waits until a condition is true.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !ok(); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !ok(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within 10 s: %s", what)
+			t.Fatalf("not within a minute: %s", what)
 		}
 	}
 }

@@ -14,61 +14,63 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // A stream may last longer than the write timeout, even without writes, and ends when the
 // shutdown begins, long before the grace period is over.
 func TestStream(t *testing.T) {
-	dir := t.TempDir()
-	ca := newAuthority(t, dir)
-	ca.leaf("server")
-	file := filepath.Join(dir, "web.yml")
-	write(t, file, "tls_server_config:\n  cert_file: server.pem\n  key_file: server-key.pem\n")
-	const timeout = 200 * time.Millisecond
 	for _, version := range []int{1, 2} {
 		t.Run(fmt.Sprintf("HTTP/%d", version), func(t *testing.T) {
-			t.Parallel()
-			s := serve(t, Options{ConfigFile: file, WriteTimeout: timeout, Grace: 20 * time.Second}, func(w http.ResponseWriter, r *http.Request) {
-				_ = Stream(w, r, func(ctx context.Context, w io.Writer) error {
-					tick := time.NewTicker(2 * timeout)
-					defer tick.Stop()
-					for i := 0; ; i++ {
-						select {
-						case <-ctx.Done():
-							_, err := fmt.Fprintln(w, "bye")
-							return err
-						case <-tick.C:
-							if _, err := fmt.Fprintln(w, i); err != nil {
+			simulated.Run(t, func(t *testing.T) {
+				dir := t.TempDir()
+				ca := newAuthority(t, dir)
+				ca.leaf("server")
+				file := filepath.Join(dir, "web.yml")
+				write(t, file, "tls_server_config:\n  cert_file: server.pem\n  key_file: server-key.pem\n")
+
+				s := serve(t, Options{ConfigFile: file}, func(w http.ResponseWriter, r *http.Request) {
+					_ = Stream(w, r, func(ctx context.Context, w io.Writer) error {
+						tick := time.NewTicker(2 * defaultWriteTimeout)
+						defer tick.Stop()
+						for i := 0; ; i++ {
+							select {
+							case <-ctx.Done():
+								_, err := fmt.Fprintln(w, "bye")
 								return err
+							case <-tick.C:
+								if _, err := fmt.Fprintln(w, i); err != nil {
+									return err
+								}
 							}
 						}
-					}
+					})
 				})
-			}, func(srv *http.Server) { srv.ReadTimeout = timeout })
-			resp, err := overTLS(t, ca.client(""), version == 2).Get("https://" + s.Addrs()[0].String())
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			if resp.ProtoMajor != version {
-				t.Fatalf("%s", resp.Proto)
-			}
-			body := bufio.NewReader(resp.Body)
-			for i := range 4 {
-				if line, err := body.ReadString('\n'); err != nil || line != fmt.Sprintln(i) {
-					t.Fatalf("line %d is %q, %v", i, line, err)
+				resp, err := overTLS(t, ca.client(""), version == 2).Get("https://" + s.Addrs()[0].String())
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			began := time.Now()
-			if err := s.stop(); err != nil {
-				t.Errorf("Run returned %v", err)
-			}
-			if took := time.Since(began); took > 10*time.Second {
-				t.Errorf("the stream delayed the shutdown by %v", took)
-			}
-			if rest, err := io.ReadAll(body); err != nil || len(rest) < 4 || string(rest[len(rest)-4:]) != "bye\n" {
-				t.Errorf("the end is %q, %v", rest, err)
-			}
+				defer resp.Body.Close()
+				if resp.ProtoMajor != version {
+					t.Fatalf("%s", resp.Proto)
+				}
+				body := bufio.NewReader(resp.Body)
+				for i := range 4 {
+					if line, err := body.ReadString('\n'); err != nil || line != fmt.Sprintln(i) {
+						t.Fatalf("line %d is %q, %v", i, line, err)
+					}
+				}
+				began := time.Now()
+				if err := s.stop(); err != nil {
+					t.Errorf("Run returned %v", err)
+				}
+				if took := time.Since(began); took > 2*time.Second { // net/http polls at random, and gives HTTP/2 a second.
+					t.Errorf("the stream delayed the shutdown by %v", took)
+				}
+				if rest, err := io.ReadAll(body); err != nil || len(rest) < 4 || string(rest[len(rest)-4:]) != "bye\n" {
+					t.Errorf("the end is %q, %v", rest, err)
+				}
+			})
 		})
 	}
 }
@@ -76,38 +78,40 @@ func TestStream(t *testing.T) {
 // A stream ends when its client disconnects. If the client stays but does not read, a write
 // times out.
 func TestStreamWithoutReader(t *testing.T) {
-	for _, leaves := range []bool{true, false} {
-		ended := make(chan error, 1)
-		s := serve(t, Options{WriteTimeout: 200 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
-			ended <- Stream(w, r, func(ctx context.Context, w io.Writer) error {
-				if leaves {
-					<-ctx.Done()
-					return ctx.Err()
-				}
-				for chunk := make([]byte, 1<<20); ; {
-					if _, err := w.Write(chunk); err != nil {
-						return err
+	simulated.Run(t, func(t *testing.T) {
+		for _, leaves := range []bool{true, false} {
+			ended := make(chan error, 1)
+			s := serve(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+				ended <- Stream(w, r, func(ctx context.Context, w io.Writer) error {
+					if leaves {
+						<-ctx.Done()
+						return ctx.Err()
 					}
-				}
+					for chunk := make([]byte, 1<<20); ; {
+						if _, err := w.Write(chunk); err != nil {
+							return err
+						}
+					}
+				})
 			})
-		})
-		resp, err := fresh(t).Get(s.url)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if leaves {
+			resp, err := fresh(t).Get(s.url)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			began, want := time.Now(), defaultWriteTimeout
+			if leaves {
+				resp.Body.Close()
+				want = 0
+			}
+			err = <-ended
+			took := time.Since(began).Round(10 * simulated.RoundTrip)
+			if leaves != errors.Is(err, context.Canceled) || err == nil || took != want {
+				t.Errorf("leaves %v: the stream ended after %v with %v", leaves, took, err)
+			}
 			resp.Body.Close()
 		}
-		select {
-		case err := <-ended:
-			if leaves != errors.Is(err, context.Canceled) || err == nil {
-				t.Errorf("leaves %v: the stream ended with %v", leaves, err)
-			}
-		case <-time.After(10 * time.Second):
-			t.Errorf("leaves %v: the stream continues", leaves)
-		}
-		resp.Body.Close()
-	}
+	})
 }
 
 // A stream ends when its credentials are revoked, and does not count for the rate limit.
@@ -138,36 +142,42 @@ func TestStreamEndsWithTheCredentials(t *testing.T) {
 		"nothing is revoked": {Options{ConfigFile: limited}, func(r *http.Request) { r.SetBasicAuth("ann", "secret") }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			valid := make(chan bool, 2)
-			s := serve(t, tt.o, func(w http.ResponseWriter, r *http.Request) {
-				info := r.Context().Value(infoKey{}).(requestInfo)
-				valid <- info.valid(r)
-				if tt.revoke == nil {
-					valid <- !info.valid(r)
-					return
+			simulated.Run(t, func(t *testing.T) {
+				valid := make(chan bool, 2)
+				s := serve(t, tt.o, func(w http.ResponseWriter, r *http.Request) {
+					info := r.Context().Value(infoKey{}).(requestInfo)
+					valid <- info.valid(r)
+					if tt.revoke == nil {
+						valid <- !info.valid(r)
+						return
+					}
+					tt.revoke()
+					valid <- info.valid(r)
+					r = r.WithContext(StreamWhile(r.Context(), func() bool { return true }))
+					_ = Stream(w, r, func(ctx context.Context, _ io.Writer) error { <-ctx.Done(); return nil })
+				})
+				req, err := http.NewRequest(http.MethodGet, s.url, http.NoBody)
+				if err != nil {
+					t.Fatal(err)
 				}
-				tt.revoke()
-				valid <- info.valid(r)
-				r = r.WithContext(StreamWhile(r.Context(), func() bool { return true }))
-				_ = Stream(w, r, func(ctx context.Context, _ io.Writer) error { <-ctx.Done(); return nil })
+				tt.with(req)
+				resp, err := fresh(t).Do(req)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer resp.Body.Close()
+				if before, after := <-valid, <-valid; !before || after {
+					t.Errorf("valid: %v, and after the credentials were revoked %v", before, after)
+				}
+
+				began := time.Now()
+				if _, err := io.ReadAll(resp.Body); err != nil {
+					t.Errorf("the stream continues: %v", err)
+				}
+				if took := time.Since(began); tt.revoke != nil && took != recheckInterval {
+					t.Errorf("the stream ended after %v, want %v", took, recheckInterval)
+				}
 			})
-			req, err := http.NewRequest(http.MethodGet, s.url, http.NoBody)
-			if err != nil {
-				t.Fatal(err)
-			}
-			tt.with(req)
-			resp, err := fresh(t).Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			if before, after := <-valid, <-valid; !before || after {
-				t.Errorf("valid: %v, and after the credentials were revoked %v", before, after)
-			}
-			if _, err := io.ReadAll(resp.Body); err != nil { // the client gives up after 20 seconds
-				t.Errorf("the stream continues: %v", err)
-			}
 		})
 	}
 }

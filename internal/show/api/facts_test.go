@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // watching returns a real fleet with these clusters.
@@ -27,7 +28,10 @@ func watching(t *testing.T, events *store.Events, clusters map[string][]string) 
 	t.Cleanup(f.Stop)
 	s := fleet.Settings{Schedule: fleet.Schedule{HealthInterval: time.Minute, MetricsInterval: time.Minute}}
 	for name, endpoints := range clusters {
-		s.Clusters = append(s.Clusters, config.Cluster{Name: name, Endpoints: endpoints, DialTimeout: 5 * time.Second, Labels: map[string]string{"env": name}})
+		s.Clusters = append(s.Clusters, config.Cluster{
+			Name: name, Endpoints: endpoints, DialTimeout: 5 * time.Second, Labels: map[string]string{"env": name},
+			Network: simulated.Network(t),
+		})
 	}
 	etcdtest.OK(t, f.Apply(s))
 	return f
@@ -63,88 +67,92 @@ func faulty(t *testing.T) *fake.Cluster {
 // same View.
 func TestAPIAgreesWithMetrics(t *testing.T) {
 	t.Parallel()
-	h := serve(t, watching(t, nil, map[string][]string{"prod": faulty(t).Endpoints()}))
-	status := answerOf(t, h, "/api/v1/cluster/status")
-	_, metrics, _ := get(h, "/metrics")
-	metric := func(name, labels string) any {
-		m := regexp.MustCompile(`(?m)^etcd_monitor_` + name + `\{cluster="prod"` + labels + `\} (\S+)$`).FindStringSubmatch(metrics)
-		if m == nil {
-			return nil
+	simulated.Run(t, func(t *testing.T) {
+		h := serve(t, watching(t, nil, map[string][]string{"prod": faulty(t).Endpoints()}))
+		status := answerOf(t, h, "/api/v1/cluster/status")
+		_, metrics, _ := get(h, "/metrics")
+		metric := func(name, labels string) any {
+			m := regexp.MustCompile(`(?m)^etcd_monitor_` + name + `\{cluster="prod"` + labels + `\} (\S+)$`).FindStringSubmatch(metrics)
+			if m == nil {
+				return nil
+			}
+			v, err := strconv.ParseFloat(m[1], 64)
+			etcdtest.OK(t, err)
+			return v
 		}
-		v, err := strconv.ParseFloat(m[1], 64)
-		etcdtest.OK(t, err)
-		return v
-	}
-	number := func(v any) any {
-		if b, ok := v.(bool); ok {
-			return map[bool]float64{true: 1, false: 0}[b]
+		number := func(v any) any {
+			if b, ok := v.(bool); ok {
+				return map[bool]float64{true: 1, false: 0}[b]
+			}
+			return v
 		}
-		return v
-	}
-	for field, name := range map[string]string{
-		"has_quorum": "cluster_has_quorum", "has_leader": "cluster_has_leader", "voter_count": "cluster_voters", "learner_count": "cluster_learners",
-		"quorum_size": "cluster_quorum_size", "failure_tolerance": "cluster_failure_tolerance", "raft_term": "cluster_raft_term",
-	} {
-		if got, want := number(status[field]), metric(name, ""); got != want {
-			t.Errorf("%s is %v, but %s is %v", field, got, name, want)
-		}
-	}
-	if metric("cluster_has_quorum", "") != 1.0 || metric("member_up", `,member="fake-2"`) != 0.0 {
-		t.Errorf("the cluster does not have the expected faults:\n%s", metrics)
-	}
-	members := answerOf(t, h, "/api/v1/cluster/members")["members"].([]any)
-	if len(members) != 4 {
-		t.Errorf("%d members, want 4", len(members))
-	}
-	for _, m := range members {
-		m := m.(map[string]any)
-		label := fmt.Sprintf(`,member="%s"`, m["name"])
 		for field, name := range map[string]string{
-			"reachable": "member_up", "is_leader": "member_is_leader", "db_size": "member_db_size_bytes", "confirmed": "member_confirmed",
-			"raft_applied_index": "member_raft_applied_index", "revision": "member_revision", "partition_suspected": "member_partition_suspected",
+			"has_quorum": "cluster_has_quorum", "has_leader": "cluster_has_leader", "voter_count": "cluster_voters", "learner_count": "cluster_learners",
+			"quorum_size": "cluster_quorum_size", "failure_tolerance": "cluster_failure_tolerance", "raft_term": "cluster_raft_term",
 		} {
-			if got, want := number(m[field]), metric(name, label); got != want {
-				t.Errorf("%s of %s is %v, but %s is %v", field, m["name"], got, name, want)
+			if got, want := number(status[field]), metric(name, ""); got != want {
+				t.Errorf("%s is %v, but %s is %v", field, got, name, want)
 			}
 		}
-	}
-	if status["state"] != "unhealthy" || status["leader_name"] != "fake-0" || status["leader_id"] != "a000" || !strings.Contains(fmt.Sprint(status["alarms"]), "NOSPACE") {
-		t.Errorf("status: %v", status)
-	}
-	for path, want := range map[string]string{
-		"/api/v1/cluster/members/fake-2":          "reachable:false",
-		"/api/v1/cluster/members/BEEF":            "is_started:false",
-		"/api/v1/cluster/leader":                  "leader_name:fake-0",
-		"/api/v1/clusters":                        "count:1",
-		"/api/v1/clusters/prod":                   "env:prod",
-		"/api/v1/clusters/prod/cluster/status":    "cluster:prod",
-		"/api/v1/metrics/current":                 "db_size:32768",
-		"/api/v1/metrics/latency":                 "samples:",
-		"/api/v1/metrics/history":                 "source:memory",
-		"/api/v1/thresholds?cluster=prod":         "max_db_size_bytes",
-		"/api/v1/clusters?label=env=prod,env=lab": "count:0",
-	} {
-		if got := fmt.Sprint(answerOf(t, h, path)); !strings.Contains(got, want) {
-			t.Errorf("%s lacks %s: %s", path, want, got)
+		if metric("cluster_has_quorum", "") != 1.0 || metric("member_up", `,member="fake-2"`) != 0.0 {
+			t.Errorf("the cluster does not have the expected faults:\n%s", metrics)
 		}
-	}
+		members := answerOf(t, h, "/api/v1/cluster/members")["members"].([]any)
+		if len(members) != 4 {
+			t.Errorf("%d members, want 4", len(members))
+		}
+		for _, m := range members {
+			m := m.(map[string]any)
+			label := fmt.Sprintf(`,member="%s"`, m["name"])
+			for field, name := range map[string]string{
+				"reachable": "member_up", "is_leader": "member_is_leader", "db_size": "member_db_size_bytes", "confirmed": "member_confirmed",
+				"raft_applied_index": "member_raft_applied_index", "revision": "member_revision", "partition_suspected": "member_partition_suspected",
+			} {
+				if got, want := number(m[field]), metric(name, label); got != want {
+					t.Errorf("%s of %s is %v, but %s is %v", field, m["name"], got, name, want)
+				}
+			}
+		}
+		if status["state"] != "unhealthy" || status["leader_name"] != "fake-0" || status["leader_id"] != "a000" || !strings.Contains(fmt.Sprint(status["alarms"]), "NOSPACE") {
+			t.Errorf("status: %v", status)
+		}
+		for path, want := range map[string]string{
+			"/api/v1/cluster/members/fake-2":          "reachable:false",
+			"/api/v1/cluster/members/BEEF":            "is_started:false",
+			"/api/v1/cluster/leader":                  "leader_name:fake-0",
+			"/api/v1/clusters":                        "count:1",
+			"/api/v1/clusters/prod":                   "env:prod",
+			"/api/v1/clusters/prod/cluster/status":    "cluster:prod",
+			"/api/v1/metrics/current":                 "db_size:32768",
+			"/api/v1/metrics/latency":                 "samples:",
+			"/api/v1/metrics/history":                 "source:memory",
+			"/api/v1/thresholds?cluster=prod":         "max_db_size_bytes",
+			"/api/v1/clusters?label=env=prod,env=lab": "count:0",
+		} {
+			if got := fmt.Sprint(answerOf(t, h, path)); !strings.Contains(got, want) {
+				t.Errorf("%s lacks %s: %s", path, want, got)
+			}
+		}
+	})
 }
 
 // TestDeadCluster tests that the status of a dead cluster is returned with 200, unless
 // fail_on_unhealthy is set.
 func TestDeadCluster(t *testing.T) {
 	t.Parallel()
-	h := serve(t, watching(t, nil, map[string][]string{"dead": {"http://127.0.0.1:1"}}))
-	status := answerOf(t, h, "/api/v1/cluster/status")
-	if status["healthy"] != false || status["has_quorum"] != nil || status["member_count"] != nil {
-		t.Errorf("%v", status)
-	}
-	for _, path := range []string{"cluster/members", "cluster/leader", "metrics/current", "metrics/latency", "metrics/history", "clusters", "thresholds"} {
-		answerOf(t, h, "/api/v1/"+path)
-	}
-	if code, body, _ := get(h, "/api/v1/cluster/status?fail_on_unhealthy=true"); code != 503 || !strings.Contains(body, `"etcd_unavailable"`) {
-		t.Errorf("%d %s", code, body)
-	}
+	simulated.Run(t, func(t *testing.T) {
+		h := serve(t, watching(t, nil, map[string][]string{"dead": {"http://127.0.0.1:1"}}))
+		status := answerOf(t, h, "/api/v1/cluster/status")
+		if status["healthy"] != false || status["has_quorum"] != nil || status["member_count"] != nil {
+			t.Errorf("%v", status)
+		}
+		for _, path := range []string{"cluster/members", "cluster/leader", "metrics/current", "metrics/latency", "metrics/history", "clusters", "thresholds"} {
+			answerOf(t, h, "/api/v1/"+path)
+		}
+		if code, body, _ := get(h, "/api/v1/cluster/status?fail_on_unhealthy=true"); code != 503 || !strings.Contains(body, `"etcd_unavailable"`) {
+			t.Errorf("%d %s", code, body)
+		}
+	})
 }
 
 // point returns a history point of a cluster with one member.

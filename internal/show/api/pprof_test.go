@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func withPprof(o *Options) { o.Settings.Pprof = true }
@@ -74,6 +75,7 @@ func TestPprofContent(t *testing.T) {
 // TestLongCPUProfile tests that a profile may take longer than the write timeout, and that it
 // does not delay the shutdown.
 func TestLongCPUProfile(t *testing.T) {
+	suite.Integration(t) // The profiler needs the real clock.
 	t.Parallel()
 	o := options(t, &stub{})
 	withPprof(&o)

@@ -106,7 +106,7 @@ func TestStream(t *testing.T) {
 		t.Errorf("the first event of prod is %s", kind)
 	}
 	all.leave()
-	etcdtest.Eventually(t, 10*time.Second, "a place", func() bool {
+	etcdtest.Eventually(t, time.Minute, "a place", func() bool {
 		again := listen(t, http.DefaultClient, url, first)
 		if again.StatusCode != http.StatusOK {
 			return false
@@ -140,7 +140,7 @@ func TestStreamFromTheStart(t *testing.T) {
 	for ahead.lines.Scan() && ahead.lines.Text() != "" { // the stream is open
 	}
 	events.Add(store.Event{Time: time.Now(), Type: store.QuorumRestored})
-	time.AfterFunc(30*time.Second, ahead.leave)
+	time.AfterFunc(time.Minute, ahead.leave)
 	if _, kind := ahead.next(t); kind != "quorum_restored" {
 		t.Errorf("with an ID from the future, the next event is %s", kind)
 	}

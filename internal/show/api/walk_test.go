@@ -16,24 +16,28 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestAnyRequest sends random requests to every route, see walkRoutes. Their number is fixed, so
 // that a slow machine sends the same ones as a quick one.
 func TestAnyRequest(t *testing.T) {
-	walkRoutes(t, func(sent int) bool { return sent < 1000 })
+	simulated.Run(t, func(t *testing.T) {
+		walkRoutes(t, 0, func(sent int) bool { return sent < 1000 })
+	})
 }
 
 // TestSoakRequests does it for ten minutes.
 func TestSoakRequests(t *testing.T) {
 	end := time.Now().Add(suite.SoakFor(t, 10*time.Minute))
-	walkRoutes(t, func(int) bool { return time.Now().Before(end) })
+	walkRoutes(t, 5*time.Second, func(int) bool { return time.Now().Before(end) })
 }
 
 // walkRoutes sends random paths, parameters, headers and bodies to every route. Each response
-// must arrive in time, match openapi.yaml, and report no internal error.
-func walkRoutes(t *testing.T, more func(sent int) bool) {
+// must arrive in time, match openapi.yaml, and report no internal error. computing is how long it may
+// take beyond the timeout, which is 0 on simulated time.
+func walkRoutes(t *testing.T, computing time.Duration, more func(sent int) bool) {
 	t.Helper()
 	random := suite.Random(t)
 	const timeout = time.Second // of the API, and of a scrape
@@ -54,7 +58,7 @@ func walkRoutes(t *testing.T, more func(sent int) bool) {
 		}
 		w, began := connection{httptest.NewRecorder()}, time.Now()
 		h.ServeHTTP(w, r)
-		if took := time.Since(began); took > timeout+5*time.Second { // others use the machine, too
+		if took := time.Since(began); took > timeout+computing {
 			t.Errorf("%s: %v", what, took)
 		}
 		if codes[w.Code]++; w.Code == http.StatusInternalServerError {

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // counted is a fleet that counts its rounds, which take some time.
@@ -172,29 +173,38 @@ func TestOpeningDoesNotWait(t *testing.T) {
 // An open page does not continue to show a removed cluster.
 func TestRemovedCluster(t *testing.T) {
 	t.Parallel()
-	f := &counted{}
-	p := &pages{Options: Options{Fleet: f}, live: newLive(f), alerts: &alerts{}}
-	server := httptest.NewServer(httpserver.Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
-		return p.stream(w, r, []string{"prod"}, func([]fleet.View) ([]byte, error) { return []byte("prod"), nil })
-	}))
-	defer server.Close()
-	resp, err := http.Get(server.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	defer time.AfterFunc(time.Minute, server.CloseClientConnections).Stop()
-	lines := bufio.NewScanner(resp.Body)
-	for lines.Scan() && lines.Text() != "event: seen" {
-	}
-	defer p.live.subscribe([]string{"prod"})()
-	f.remove()
-	for lines.Scan() { // until the stream ends, so that the browser reconnects
-	}
-	if err := lines.Err(); err != nil {
-		t.Errorf("the stream did not end: %v", err)
-	}
-	if views, _ := p.live.views([]string{"prod"}); len(views) > 0 {
-		t.Error("its last View is still shown")
-	}
+	simulated.Run(t, func(t *testing.T) {
+		f := &counted{}
+		p := &pages{Options: Options{Fleet: f}, live: newLive(f), alerts: &alerts{}}
+		handler := httpserver.Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
+			return p.stream(w, r, []string{"prod"}, func([]fleet.View) ([]byte, error) { return []byte("prod"), nil })
+		})
+		listener, err := simulated.Listen(t, "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute}}
+		server.Start()
+		defer server.Close()
+
+		resp, err := simulated.Client(t).Get(server.URL)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = resp.Body.Close() }()
+		defer time.AfterFunc(time.Minute, server.CloseClientConnections).Stop()
+		lines := bufio.NewScanner(resp.Body)
+		for lines.Scan() && lines.Text() != "event: seen" {
+		}
+		defer p.live.subscribe([]string{"prod"})()
+		f.remove()
+		for lines.Scan() { // until the stream ends, so that the browser reconnects
+		}
+		if err := lines.Err(); err != nil {
+			t.Errorf("the stream did not end: %v", err)
+		}
+		if views, _ := p.live.views([]string{"prod"}); len(views) > 0 {
+			t.Error("its last View is still shown")
+		}
+	})
 }
