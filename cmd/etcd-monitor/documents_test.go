@@ -73,6 +73,7 @@ func newSandbox(t *testing.T, e *etcdtest.Cluster) *sandbox {
 
 	suite.Starts(t, "etcd-monitor")
 	binary := filepath.Join(d.dir, "bin", "etcd-monitor")
+	etcdtest.OK(t, os.MkdirAll(filepath.Dir(binary), 0o755))
 	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, binary))
 	if _, err := exec.LookPath("curl"); err != nil {
 		exe, err := os.Executable()

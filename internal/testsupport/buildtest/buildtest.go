@@ -24,6 +24,14 @@ const exporterEnv = "ETCDTEST_EXPORTER"
 
 // Compile builds a main package into the file. An error has the compiler's output.
 func Compile(ctx context.Context, pkg, file string) error {
+	if built := os.Getenv(exporterEnv); pkg == Exporter && built != "" {
+		// If we wrote the copy ourselves, a child could inherit the open file, and nobody could execute it.
+		if out, err := exec.CommandContext(ctx, "cp", built, file).CombinedOutput(); err != nil {
+			return fmt.Errorf("copy %s: %w\n%s", built, err, out)
+		}
+		return nil
+	}
+
 	_, err := Script(ctx, "compile.sh", "-o", file, pkg)
 	return err
 }

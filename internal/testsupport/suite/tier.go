@@ -38,8 +38,8 @@ const (
 // Tiers are the names of the tiers. Each is that of its function, in lower case.
 var Tiers = []string{"rules", "integration", "alone", "kubernetes"}
 
-// Rules marks a test that lets other programs compute, such as promtool, and does not depend on
-// the clock. It keeps all processors busy, so it must not start etcd.
+// Rules marks a test that computes, with a tool such as promtool or for long, and does not depend
+// on the clock. It keeps all processors busy, so it must not start a cluster.
 func Rules(t testing.TB) {
 	t.Helper()
 	only(t, "rules")
