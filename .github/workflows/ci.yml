@@ -26,9 +26,8 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      # The tests of the host and of the node need root. sudo replaces PATH, in which they look for go.
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
-      - run: sudo chown -R "$USER" . ~/go ~/.cache ~/.config
+      # The tests of the host and of the node need root.
+      - run: tools/as-root.sh .ci/run
       - run: make check-generated
         env:
           # It records the metrics of etcd, which needs an idle machine, and runs all tests of the rules.
@@ -48,8 +47,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: tools/kubernetes/go.sum
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make test-packages test-kubernetes
-      - run: sudo chown -R "$USER" . ~/go ~/.cache ~/.config
+      - run: tools/as-root.sh make test-packages test-kubernetes
 
   release:
     runs-on: ubuntu-24.04

@@ -24,9 +24,8 @@ jobs:
       - run: make check-tag
         env:
           TAG: ${{ github.ref_name }}
-      # The tests of the host and of the node need root. sudo replaces PATH, in which they look for go.
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
-      - run: sudo chown -R "$USER" . ~/go ~/.cache ~/.config
+      # The tests of the host and of the node need root.
+      - run: tools/as-root.sh .ci/run
 
   install:
     runs-on: ubuntu-24.04

@@ -87,6 +87,11 @@ var link = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 // Links between documents lead to files and sections that exist.
 func TestDocumentsLinkToWhatExists(t *testing.T) {
 	texts := documents(t)
+	anchors := map[string][]string{}
+	for name, text := range texts {
+		anchors[name] = sections(text)
+	}
+
 	for name, text := range texts {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
 			target := name
@@ -95,7 +100,7 @@ func TestDocumentsLinkToWhatExists(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", name, m[1])
-			} else if m[2] != "" && texts[target] != "" && !slices.Contains(sections(texts[target]), m[2]) {
+			} else if m[2] != "" && texts[target] != "" && !slices.Contains(anchors[target], m[2]) {
 				t.Errorf("%s links to the section #%s of %s, which does not exist", name, m[2], target)
 			}
 		}

@@ -31,7 +31,8 @@ var layers = []struct {
 		"internal/keep/store", "internal/keep/store/sql", "internal/keep/store/prometheus",
 	}},
 	{"fleet and flags", []string{"internal/run/fleet", "internal/run/cli"}},
-	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/grpc", "benchmark/rpc/internal/socket"}},
+	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/internal/socket"}},
+	{"benchmark engines", []string{"benchmark/rpc/grpc"}},
 	{"lean benchmark engine", []string{"benchmark/rpc/h2"}}, // its tests compare it with grpc
 	{"features", []string{
 		"collector", "benchmark", "rules", "dashboards", "internal/show/alert",

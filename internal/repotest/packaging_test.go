@@ -97,8 +97,13 @@ func TestWorkflowsOnlyCallMake(t *testing.T) {
 	targets := read(t, "Makefile") + read(t, "deploy/packaging.mk")
 	for _, name := range workflows {
 		for _, step := range regexp.MustCompile(`(?m)^[ -]*run: (.*)$`).FindAllStringSubmatch(read(t, name), -1) {
-			called, isMake := strings.CutPrefix(step[1], "make ")
-			if !isMake && step[1] != ".ci/run" {
+			command, asRoot := strings.CutPrefix(step[1], "tools/as-root.sh ")
+			if !asRoot && (command == ".ci/run" || strings.Contains(command, "test-kubernetes")) {
+				t.Errorf("%s: %q has tests that need root", name, command)
+			}
+
+			called, isMake := strings.CutPrefix(command, "make ")
+			if !isMake && command != ".ci/run" {
 				t.Errorf("%s: %q is no call of make", name, step[1])
 				continue
 			}

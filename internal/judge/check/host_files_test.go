@@ -121,8 +121,8 @@ var fileCases = hostCases{
 		},
 		{name: "its directory", given: file("key-file", onlyForRoot("/etc/etcd/")), finds: critical, says: "chmod g+x /etc/etcd"},
 		{
-			name: "a directory of others", given: file("key-file", onlyForRoot("/root/")), finds: critical,
-			says: "setfacl -m u:etcd:x /root",
+			name: "a directory of others", given: file("key-file", onlyForRoot("/srv/private/")), finds: critical,
+			says: "setfacl -m u:etcd:x /srv/private",
 		},
 		{name: "a key that is not used", given: all(file("key-file", onlyForRoot("/etc/ssl/key")), plainClients)},
 		{

@@ -200,7 +200,9 @@ func (b *browser) accessible(what string) {
 	b.t.Helper()
 	path, err := suite.Command(b.t, "../../../tools/axe.sh").Output()
 	if err != nil {
-		b.t.Logf("*** NO AXE-CORE: the accessibility of %s is not tested: %v ***", what, err)
+		b.t.Run("axe-core", func(t *testing.T) {
+			t.Skipf("*** NO AXE-CORE: the accessibility of %s is not tested: %v ***", what, err)
+		})
 		return
 	}
 	script, err := os.ReadFile(strings.TrimSpace(string(path)))

@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Usage: as-root.sh COMMAND...
+# Runs a command as root with the caller's Go and caches, for the tests of the host and of the node.
+set -euo pipefail
+
+# Later commands must be able to change what root has written.
+give_back() {
+  local dir
+  for dir in "$(dirname "${BASH_SOURCE[0]}")/.." "$(go env GOCACHE)" "$(go env GOMODCACHE)" \
+    "${XDG_CACHE_HOME:-$HOME/.cache}"/{etcd-monitor,golangci-lint} "$HOME/.npm"; do
+    [[ ! -d $dir ]] || sudo chown -R --from=0 "$(id -u):$(id -g)" "$dir"
+  done
+}
+trap give_back EXIT
+
+# sudo replaces these two even with --preserve-env.
+sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" "$@"
