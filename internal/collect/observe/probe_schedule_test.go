@@ -34,10 +34,10 @@ func readyToProbe(t *testing.T, members int) (*fake.Cluster, *Observer) {
 }
 
 // probeFor probes for a number of slots. Stopping cancels the calls that still wait.
-func probeFor(t *testing.T, c *Observer, o ProbeOptions, slots time.Duration) *samples {
+func probeFor(t *testing.T, c *Observer, o ProbeOptions, slots int) *samples {
 	t.Helper()
 	s, stop := probe(t, c, o)
-	elapse(slots*slot - trip)
+	elapse(time.Duration(slots)*slot - trip)
 	wantTakes(t, 0, stop)
 	return s
 }

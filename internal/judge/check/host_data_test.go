@@ -112,9 +112,12 @@ var (
 )
 
 func stored(change func(*host.Stored)) hostChange { return func(s *scene) { change(&s.Data.Stored.V) } }
-func free(bytes int64) hostChange                 { return func(s *scene) { s.Data.Disk.V.Free = bytes } }
-func fileSystem(kind string) hostChange           { return func(s *scene) { s.Data.Disk.V.Type = kind } }
-func dataOfRoot(path string) hostChange           { return func(s *scene) { s.Data.Refused = refusal(path) } }
+
+func free(bytes int64) hostChange { return func(s *scene) { s.Data.Disk.V.Free = bytes } }
+
+func fileSystem(kind string) hostChange { return func(s *scene) { s.Data.Disk.V.Type = kind } }
+
+func dataOfRoot(path string) hostChange { return func(s *scene) { s.Data.Refused = refusal(path) } }
 
 func notMounted(s *scene) { s.Data.NotMounted = "/var/lib" }
 func locked(s *scene)     { s.Data.LockedBy = 7 }

@@ -126,7 +126,8 @@ func (c *conn) Close() error {
 // SetLinger with 0 makes Close reset the connection, as it does for a net.TCPConn.
 func (c *conn) SetLinger(seconds int) error { return c.change(func() { c.resets = seconds == 0 }) }
 
-func (c *conn) SetReadDeadline(t time.Time) error  { return c.change(func() { c.readDeadline = t }) }
+func (c *conn) SetReadDeadline(t time.Time) error { return c.change(func() { c.readDeadline = t }) }
+
 func (c *conn) SetWriteDeadline(t time.Time) error { return c.change(func() { c.writeDeadline = t }) }
 
 func (c *conn) SetDeadline(t time.Time) error {

@@ -46,15 +46,15 @@ func Random(t testing.TB) *rand.Rand {
 
 // repetition returns the command that runs one test with that seed, in the root of the repository.
 func repetition(test string, seed uint64) string {
-	variables := fmt.Sprintf("%s=%d", SeedVariable, seed)
+	variables := []string{fmt.Sprintf("%s=%d", SeedVariable, seed)}
 	for _, name := range []string{TierVariable, Soaking} {
 		if value := os.Getenv(name); value != "" {
-			variables += " " + name + "=" + value
+			variables = append(variables, name+"="+value)
 		}
 	}
 
 	pattern := strings.ReplaceAll(Pattern(test), "'", `'\''`)
-	return fmt.Sprintf("%s go test -count 1 -timeout 0 -run '%s' %s", variables, pattern, testedPackage())
+	return fmt.Sprintf("%s go test -count 1 -timeout 0 -run '%s' %s", strings.Join(variables, " "), pattern, testedPackage())
 }
 
 // testedPackage returns the import path of the package whose tests this binary runs.
