@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -81,6 +82,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	}
 
 	var builds, runs []*exec.Cmd
+	place := map[*exec.Cmd]float64{} // in its package, from 0 to 1
 	for i, p := range packages {
 		tests := slices.DeleteFunc(slices.Clone(p.tiers[g.tier]), func(name string) bool { return !g.only.MatchString(name) })
 		if len(tests) == 0 {
@@ -99,6 +101,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 				binary, "-test.v=test2json", "-test.paniconexit0", timeout, "-test.run="+suite.Pattern(names...))
 			cmd.Dir = p.Dir
 			cmd.Env = append(cmd.Environ(), suite.TierVariable+"="+g.tier)
+			place[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
 			runs = append(runs, cmd)
 		}
 		g.report.expect(p.ImportPath, tests)
@@ -107,6 +110,9 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	if err := each(ctx, builds, runtime.GOMAXPROCS(0), (*exec.Cmd).Run); err != nil {
 		return nil, fmt.Errorf("compile the tests: %w", err)
 	}
+
+	// The tests of one package tend to be all heavy or all idle, so each package is spread over the run.
+	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(place[a], place[b]) })
 	return runs, nil
 }
 

@@ -45,7 +45,7 @@ var lacking = map[string]string{
 // TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
 // cluster with problems.
 func TestDashboardsOnRealData(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // Prometheus evaluates all rules every two seconds.
 	t.Parallel()
 	began := time.Now()
 	s := newStage(t, 2*time.Second, [3]string{prodName, fullName, goneName})

@@ -95,9 +95,9 @@ func fleetFile(t testing.TB, fleet []*fake.Cluster, settings ...string) string {
 }
 
 // TestFleet tests that the metrics of a hundred members are complete and without duplicates,
-// even if some of them fail. It runs alone: tests in the same process would get no CPU.
+// even if some of them fail.
 func TestFleet(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // A hundred members keep the processors busy.
 	fleet := fakeFleet(t, fleetClusters)
 	s := start(t, nil, func(o *Options) {
 		o.Clusters = nil
@@ -105,7 +105,7 @@ func TestFleet(t *testing.T) {
 			o.Clusters = append(o.Clusters, clusterAt(fleetName(i), c.Endpoints()[:1]))
 		}
 		o.Watch.Probe.Enabled, o.Watch.Digest, o.Watch.MetricsInterval = true, true, 10*time.Second
-		// With the race detector, a round takes seconds of CPU time, which other packages compete for.
+		// With the race detector, a round takes seconds of CPU time.
 		o.LocalTimeout, o.LinearizableTimeout = 10*time.Second, 10*time.Second
 	})
 	etcdtest.Eventually(t, 3*time.Minute, "a digest of every member", func() bool {

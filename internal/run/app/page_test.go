@@ -21,7 +21,7 @@ const screen = 900
 // TestPage checks the pages in a real browser while a real cluster fails. It loads the page of the
 // cluster once, so later changes must arrive as updates.
 func TestPage(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // The browser keeps the processors busy.
 	wanted := pictured(t)
 	b := openBrowser(t)
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true, Fsync: wanted, QuotaBytes: 64 << 20, Names: []string{"etcd-a", "etcd-b", "etcd-c"}})
@@ -113,7 +113,7 @@ func TestPage(t *testing.T) {
 
 // TestFleetPage checks the page of a hundred clusters, some of them with problems.
 func TestFleetPage(t *testing.T) {
-	suite.Integration(t)
+	suite.Alone(t) // The browser keeps the processors busy.
 	pictured(t)
 	b := openBrowser(t)
 	fleet := append(fake.Fleet(t, 2, 3), fake.Fleet(t, 98, 1)...)
