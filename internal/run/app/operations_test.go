@@ -36,7 +36,7 @@ func (b *browser) plan(operation string) {
 // plan first and then the progress, on a desktop and on a phone. Then the operator approves what a
 // policy proposes. A viewer only sees the results, and an admin sees in the audit log who did it.
 func TestOperationsInBrowser(t *testing.T) {
-	suite.Alone(t) // The browser keeps the processors busy.
+	suite.Integration(t)
 	t.Parallel()
 	b := openBrowser(t)
 	e := etcdtest.New(t, etcdtest.Options{Names: []string{"etcd-a", "etcd-b", "etcd-c"}, LogLevel: "error"})
