@@ -177,9 +177,10 @@ dashboard-pictures: ## create the pictures of dashboards from the recorded scene
 page-pictures: tools ## create the pictures of pages from an hour of real data (needs chromium)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
+# One package at a time, because it records the metrics of etcd, which needs an idle machine.
 golden: ## rewrite golden files and generated documents; read the diff
 	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \
-		[ -z "$$packages" ] || $(ALL_TIERS) $(GO) test $$packages -update
+		[ -z "$$packages" ] || $(ALL_TIERS) $(GO) test -p 1 -timeout $(TIMEOUT) $$packages -update
 
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated

@@ -29,9 +29,6 @@ jobs:
       # The tests of the host and of the node need root.
       - run: tools/as-root.sh .ci/run
       - run: make check-generated
-        env:
-          # It records the metrics of etcd, which needs an idle machine, and runs all tests of the rules.
-          GOFLAGS: -p=1 -timeout=45m
       - run: make vet-others
 
   kubernetes:
