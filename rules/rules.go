@@ -48,6 +48,10 @@ type Options struct {
 	Quotas Quotas
 	// StatusPage is the URL at which people reach etcd-monitor, "" if it is unknown.
 	StatusPage string
+	// NoHelpers leaves out the alerts of severity none, for an Alertmanager that has no route to discard them.
+	NoHelpers bool
+	// Watchdog keeps the dead man's switch in spite of NoHelpers, because it has a receiver.
+	Watchdog bool
 }
 
 // Rules returns a rule file for Prometheus, with the default labels.
@@ -58,6 +62,9 @@ func Render(name string, o Options) ([]byte, error) {
 	text, err := bundled(name)
 	if !o.Site.IsDefault() || o.StatusPage != "" {
 		text, err = forSite(name, o.Site, o.StatusPage)
+	}
+	if err == nil && o.NoHelpers {
+		text, err = withoutHelpers(text, o.Watchdog)
 	}
 	if err != nil {
 		return nil, err
