@@ -243,6 +243,9 @@ prometheus:
   cluster_label: cluster
   # Labels that every alert keeps, so that you can route and silence by them.
   #keep_labels: [team, namespace]
+  # false leaves out the alerts of severity none, so that Alertmanager needs no change.
+  # watchdog does too, but keeps the dead man's switch for a route of your own.
+  helper_alerts: true
   # The rest is for the native rules, which read etcd's own metrics.
   #etcd_selector: job="kube-etcd"
   #native_limits:

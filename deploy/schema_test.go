@@ -51,7 +51,10 @@ func TestSchemaKnowsTheConfiguration(t *testing.T) {
 	thresholds := in[object](t, config, "properties", "monitoring", "properties", "thresholds")
 	in[object](t, config, "properties", "etcd", "properties")["thresholds"] = thresholds
 	keys["clusters"] = object{"type": "array", "items": keys["etcd"]}
-	limitLabels(in[object](t, config, "properties", "prometheus", "properties"))
+	site := in[object](t, config, "properties", "prometheus", "properties")
+	limitLabels(site)
+	// Helm would take any other word for false.
+	in[object](t, site, "helper_alerts")["enum"] = []any{true, false, "true", "false", "watchdog"}
 
 	file := chart + "/values.schema.json"
 	var schema object

@@ -2,9 +2,11 @@ package deploy_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,6 +54,7 @@ func TestChartFollowsTheSite(t *testing.T) {
 	for name, section := range map[string]string{
 		"default": `{}`,
 		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
+			"helper_alerts": false,
 			"native_limits": {"watchers": 2000000, "wal_fsync_p99_seconds_warning": "250ms", "request_p99_seconds": "2s"}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -68,7 +71,11 @@ func TestChartFollowsTheSite(t *testing.T) {
 			sameRules(t, made, c)
 			sameDashboards(t, made, c.Prometheus())
 			sameTemplates(t, made, c.Prometheus())
-			sameRoutes(t, render(t, "a", chart, append(flags, "--set=alertmanager.receivers.critical.slackConfigs[0].channel=a")...), c)
+
+			for _, severity := range config.Severities {
+				flags = append(flags, "--set=alertmanager.receivers."+severity+".slackConfigs[0].channel=a")
+			}
+			sameRoutes(t, render(t, "a", chart, flags...), c)
 		})
 	}
 }
@@ -83,7 +90,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 	}
 
 	for _, name := range rules.Names {
-		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String()}
+		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String(), NoHelpers: !c.HelperAlerts()}
 		if name == rules.APIServer {
 			options.Quotas = rules.Quotas{"": 8 << 30}
 		}
@@ -93,7 +100,11 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 			if got := got[want.(object)["name"]]; !reflect.DeepEqual(got, want) {
 				t.Errorf("the chart has\n%v\nand the program\n%v", got, want)
 			}
+			delete(got, want.(object)["name"])
 		}
+	}
+	if len(got) > 0 {
+		t.Errorf("only the chart has %v", got)
 	}
 }
 
@@ -150,9 +161,61 @@ func sameRoutes(t *testing.T, made []object, c *config.File) {
 			t.Errorf("without %s, the chart's route takes other people's alerts", matcher)
 		}
 	}
+	inChart := exceptions(route, "groupWait", "groupBy", func(r object) string { return matchers(t, r, "matchers") })
+	inFile := exceptions(ours, "group_wait", "group_by", func(r object) string { return fmt.Sprint(r["matchers"]) })
+	if len(inFile) == 0 || !slices.Equal(inChart, inFile) {
+		t.Errorf("below the severities, the chart has\n%q\nand the program\n%q", inChart, inFile)
+	}
+
 	for i, rule := range in[[]any](t, want, "inhibit_rules") {
 		if equal := in[object](t, got, "inhibitRules", i)["equal"]; !reflect.DeepEqual(equal, rule.(object)["equal"]) {
 			t.Errorf("the chart compares %v in %v", equal, rule)
+		}
+	}
+}
+
+// exceptions describes the routes below those of the severities that wait or group in their own way.
+func exceptions(top object, waitKey, groupKey string, matchersOf func(object) string) (all []string) {
+	words := func(route any) []string { return strings.Fields(strings.Trim(matchersOf(route.(object)), "[]")) }
+	for _, severity := range top["routes"].([]any) {
+		routes, _ := severity.(object)["routes"].([]any)
+		for _, route := range routes {
+			if wait, group := route.(object)[waitKey], route.(object)[groupKey]; wait != nil || group != nil {
+				all = append(all, fmt.Sprint(words(severity), words(route), wait, group))
+			}
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+func TestChartKeepsTheWatchdogForItsReceiver(t *testing.T) {
+	suite.Kubernetes(t)
+	generated := func(a config.Alerts) string {
+		d, err := rules.Alertmanager(a, rules.DeliveryOptions{})
+		etcdtest.OK(t, err)
+		file := filepath.Join(t.TempDir(), "alertmanager.yml")
+		etcdtest.OK(t, os.WriteFile(file, d.Config, 0o600))
+		return "--set-file=alertmanager.config=" + file
+	}
+
+	for _, c := range []struct {
+		value     string
+		watchdogs int
+	}{
+		{value: "alertmanager.receivers.critical.slackConfigs[0].channel=a"},
+		{value: generated(config.Alerts{})},
+		{value: generated(config.Alerts{WatchdogFile: "/watchdog"}), watchdogs: 1},
+		{value: "alertmanager.receivers.watchdog.webhookConfigs[0].url=https://watchdog.example.com", watchdogs: 1},
+		{value: "config.alerts.watchdog_url_file=/watchdog", watchdogs: 1},
+		{value: "config.alerts.webhook.enabled=true", watchdogs: 1},
+		{value: "config.prometheus.helper_alerts=watchdog", watchdogs: 1},
+	} {
+		text := string(template(t, "prometheusrule.yaml",
+			"preset=kubeadm", "prometheusOperator.enabled=true", "config.prometheus.helper_alerts=false", c.value))
+		helpers, watchdogs := strings.Count(text, "severity: none"), strings.Count(text, "alert: "+rules.WatchdogAlert)
+		if helpers != c.watchdogs || watchdogs != c.watchdogs {
+			t.Errorf("%+v: %d helper alerts, %d watchdogs", c, helpers, watchdogs)
 		}
 	}
 }
@@ -165,6 +228,7 @@ func TestChartRefusesLabelsThatCannotWork(t *testing.T) {
 		"keep_labels={job}":                    "keep_labels",
 		"keep_labels={cluster}":                "names the etcd cluster",
 		"keep_labels={namespace}":              "would overwrite",
+		"helper_alerts=off":                    "helper_alerts",
 		"etcd_selector=etcd":                   "not a list of matchers",
 		"native_limits.request_p99_seconds=1m": "request_p99_seconds",
 	} {

@@ -16,7 +16,11 @@ var ours = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(Names,
 const prefix = "etcd-"
 
 const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
-# the same name in your file, and put the route before your own. None of it touches other alerts.`
+# the same name in your file, and put the route before your own. None of it touches other alerts.
+# The inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
+
+const inhibitionsPreface = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
+# etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
 
 // Additions returns the configuration as entries for the lists of an existing one: a route that takes
 // only our alerts, and the receivers, inhibition rules and templates that it needs. templates is the
@@ -65,6 +69,18 @@ func (d *Delivery) Mutes() ([]byte, error) {
 	additions := mapping("route", mapping("routes", sequence(route)), "receivers", sequence(mapping("name", prefix+"nobody")),
 		"inhibit_rules", get(top, "inhibit_rules"))
 	additions.HeadComment = additionsPreface
+	return dump(additions)
+}
+
+// Inhibitions is Mutes for rules without helper alerts, which need no route.
+func (d *Delivery) Inhibitions() ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	additions := mapping("inhibit_rules", get(top, "inhibit_rules"))
+	additions.HeadComment = inhibitionsPreface
 	return dump(additions)
 }
 

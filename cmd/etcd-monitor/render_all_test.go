@@ -152,11 +152,45 @@ func TestRenderAllLeavesOtherAlertsAlone(t *testing.T) {
 	}
 }
 
+func TestRenderWithoutHelperAlerts(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		value, alerts string
+		watchdogs     int
+	}{
+		{value: "false"},
+		{value: "false", alerts: "slack: {enabled: true, webhook_url_file: /slack}"},
+		{value: "false", alerts: "watchdog_url_file: /watchdog", watchdogs: 1},
+		{value: "false", alerts: "webhook: {enabled: true, url: 'https://hook.example.com'}", watchdogs: 1},
+		{value: "watchdog", watchdogs: 1},
+	} {
+		r := renderSite(t, "prometheus: {helper_alerts: "+c.value+"}\nalerts: {"+c.alerts+"}")
+		texts := map[string]string{"all": r.read(t, "prometheus/etcd-monitor.rules.yml") + r.read(t, "prometheus/etcd-native.rules.yml")}
+		for _, verb := range []string{"rules", "prometheusrule"} {
+			_, texts[verb], _ = command(t, "render", verb, "--config.file="+r.config)
+		}
+
+		for verb, text := range texts {
+			helpers, watchdogs := strings.Count(text, "severity: none"), strings.Count(text, "alert: EtcdMonitorWatchdog")
+			if helpers != c.watchdogs || watchdogs != c.watchdogs || !strings.Contains(text, "alert: EtcdQuorumLost") {
+				t.Errorf("render %s with %+v: %d helper alerts, %d watchdogs", verb, c, helpers, watchdogs)
+			}
+		}
+		if r.steps[1] != "" {
+			t.Errorf("with %+v, Alertmanager is to get:\n%s", c, r.steps[1])
+		}
+		// A route for the severity none would take the watchdog from the site's own route.
+		if additions := mappingOf(t, r.read(t, "alertmanager/additions.yml")); c.alerts == "" && len(additions) != 1 {
+			t.Errorf("with %+v, want only inhibition rules in %v", c, additions)
+		}
+	}
+}
+
 func TestRenderAllWritesNothingAfterAMistake(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range []string{
 		"--quota=8", "--dashboard-base-url=grafana", "--prometheus.keep-labels=job", "--prometheus.etcd-selector=etcd",
-		"--native-limit.db-quota-ratio-warning=0.99",
+		"--native-limit.db-quota-ratio-warning=0.99", "--prometheus.helper-alerts=off",
 	} {
 		dir := t.TempDir()
 		code, _, stderr := command(t, "render", "all", "--out", dir, mistake)

@@ -39,7 +39,10 @@ func (f ruleFlags) options(c *config.File) (rules.Options, error) {
 		return rules.Options{}, cli.UsageError(fmt.Errorf("--quota: %w", err))
 	}
 
-	o := rules.Options{Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas}
+	o := rules.Options{
+		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
+		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(),
+	}
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
 	}

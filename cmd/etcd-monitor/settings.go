@@ -33,6 +33,9 @@ type settings struct {
 // labelKeys are the keys that say how a site labels series and alerts.
 var labelKeys = []string{"prometheus.cluster_label", "prometheus.keep_labels"}
 
+// ruleKeys are the keys that only change rendered rules.
+var ruleKeys = []string{"prometheus.helper_alerts", "prometheus.native_limits"}
+
 // addSettings adds --config.file to a command, and the flags of these sections or keys. Without any, it
 // adds those of all keys that a running exporter uses.
 func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
@@ -42,7 +45,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 		PlaceHolder("FILE").StringVar(&s.file)
 	for _, k := range config.Flags() {
 		within := func(section string) bool { return strings.HasPrefix(k.Key+".", section+".") }
-		if !slices.ContainsFunc(sections, within) && (len(sections) > 0 || within("prometheus.native_limits")) {
+		if !slices.ContainsFunc(sections, within) && (len(sections) > 0 || slices.ContainsFunc(ruleKeys, within)) {
 			continue
 		}
 		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.Switch}}

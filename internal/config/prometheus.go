@@ -26,11 +26,20 @@ var prometheusKeys = []key{
 		doc: "Matchers that select etcd's own targets for the native rules and dashboard, such as `job=\"kube-etcd\"`. " +
 			"By default, every target with etcd's metrics counts.",
 	},
+	{
+		path: helperAlerts, kind: kindWord, def: "true", check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
+		doc: "Whether rendered rules include the alerts of severity `none`, which Alertmanager must discard. With `false`, " +
+			"only the dead man's switch stays, and only if the section `alerts` has a receiver for it. " +
+			"With `watchdog`, it stays in any case, for a route of your own.",
+	},
 	{path: nativeLimits, kind: kindSection, doc: "Limits of the native rules, which cannot read the exporter's thresholds. " +
 		"They are written into the rules when those are rendered."},
 }
 
-const nativeLimits = "prometheus.native_limits"
+const (
+	helperAlerts = "prometheus.helper_alerts"
+	nativeLimits = "prometheus.native_limits"
+)
 
 // The limits that only the native rules have. The others are named like thresholds.
 const (
@@ -95,6 +104,15 @@ func (f *File) Prometheus() promql.Site {
 		}
 	}
 	return site
+}
+
+// HelperAlerts reports whether rendered rules include all alerts of severity none.
+func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlerts) == "true" }
+
+// WatchdogHasReceiver reports whether our routes or those of the site deliver the dead man's switch.
+func (f *File) WatchdogHasReceiver() bool {
+	a := f.Alerts()
+	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlerts) == "watchdog"
 }
 
 // TakenLabels are those to which our metrics, rules or their input give a meaning of their own. A join

@@ -30,6 +30,8 @@ tls:
 # Running pods apply changes within two minutes, without a restart. The rules, routes and
 # dashboards of this chart follow the section prometheus, as in
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
+# If your own routes deliver the alerts, leave out those of severity none:
+#   prometheus: {helper_alerts: false}
 config: {}
 
 # Additional flags for "etcd-monitor serve".

@@ -83,6 +83,9 @@ func (b Bundle) additions() ([]byte, error) {
 	if b.HasChannels() {
 		return b.Delivery.Additions(b.Path(AlertmanagerDir + "/templates/*.tmpl"))
 	}
+	if b.Rules.NoHelpers {
+		return b.Delivery.Inhibitions()
+	}
 	return b.Delivery.Mutes()
 }
 

@@ -69,6 +69,19 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- toJson $labels }}
 {{- end }}
 
+{{/* Which alerts of severity none are installed: "true" for all, "watchdog" for only that one, or "false". */}}
+{{- define "etcd-monitor.helperAlerts" -}}
+{{- $wanted := dig "helper_alerts" true (.Values.config.prometheus | default dict) | toString }}
+{{- $alerts := .Values.config.alerts | default dict }}
+{{- $receivers := .Values.alertmanager.receivers | default dict }}
+
+{{- /* "render alertmanager" always writes a route for the watchdog, which may lead to nobody. */}}
+{{- $file := .Values.alertmanager.config | default "" }}
+{{- $inFile := and (contains "EtcdMonitorWatchdog" $file) (not (regexMatch `EtcdMonitorWatchdog.*\s+receiver: (etcd-)?nobody\s` $file)) }}
+{{- $received := or $receivers.watchdog $inFile $alerts.watchdog_url_file (dig "webhook" "enabled" false $alerts) }}
+{{- if and (eq $wanted "false") $received }}watchdog{{ else }}{{ $wanted }}{{ end }}
+{{- end }}
+
 {{/* The groups of the rules in a .file, for a PrometheusRule. */}}
 {{- define "etcd-monitor.groups" -}}
 {{- $values := .root.Values }}
@@ -98,5 +111,17 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}
 {{- else }}{{ $_ := unset .annotations "status_url" }}{{ end }}
 {{- end }}{{ end }}{{ end }}
-{{- toYaml $rules.groups }}
+
+{{- $helpers := include "etcd-monitor.helperAlerts" .root }}
+{{- $groups := list }}
+{{- range $group := $rules.groups }}
+{{- $kept := list }}
+{{- range .rules }}
+{{- $isHelper := and .alert (eq (dig "labels" "severity" "" .) "none") }}
+{{- $isWatchdog := eq (.alert | default "") "EtcdMonitorWatchdog" }}
+{{- if or (not $isHelper) (eq $helpers "true") (and $isWatchdog (eq $helpers "watchdog")) }}{{ $kept = append $kept . }}{{ end }}
+{{- end }}
+{{- if $kept }}{{ $groups = append $groups (set $group "rules" $kept) }}{{ end }}
+{{- end }}
+{{- toYaml $groups }}
 {{- end }}

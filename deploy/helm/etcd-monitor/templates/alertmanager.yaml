@@ -38,10 +38,19 @@ spec:
         groupWait: 10s
         {{- end }}
         repeatInterval: {{ $repeat }}
-        {{- if $.Values.prometheusOperator.nativeRules }}
-        # Wait for the exporter's alert on the same fault, which mutes these.
+        {{- $waits := and $.Values.prometheusOperator.nativeRules (ne $severity "critical") }}
+        {{- if or $waits (ne $severity "info") }}
         routes:
+          {{- if ne $severity "info" }}
+          # Each exporter gets a message of its own, so that a silence covers only that one.
+          - matchers: [{name: origin, value: exporter, matchType: "="}, {name: type, value: monitoring, matchType: "="}]
+            receiver: {{ $severity }}
+            groupBy: {{ include "etcd-monitor.identity" (list $ (append $shipped.route.group_by "instance")) }}
+          {{- end }}
+          {{- if $waits }}
+          # Wait for the exporter's alert on the same fault, which mutes these.
           - {matchers: [{name: origin, value: native, matchType: "="}], receiver: {{ $severity }}, groupWait: 90s}
+          {{- end }}
         {{- end }}
       {{- end }}
       {{- end }}

@@ -75,7 +75,7 @@ spec:
       {{- /* Unlike the rest of the configuration, these two sections require a restart. */}}
       {{- $annotations = merge (dict "checksum/storage" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
-      {{- with omit (.Values.config.prometheus | default dict) "native_limits" }}
+      {{- with omit (.Values.config.prometheus | default dict) "helper_alerts" "native_limits" }}
       {{- $annotations = merge (dict "checksum/prometheus" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
       {{- with $annotations }}
