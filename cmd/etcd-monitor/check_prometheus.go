@@ -89,7 +89,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	c.options.Site = file.Prometheus()
+	c.options.Site, c.options.Watchdog = file.Prometheus(), file.WatchdogHasReceiver()
 	return nil
 }
 

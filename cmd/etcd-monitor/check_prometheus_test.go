@@ -27,7 +27,7 @@ func TestCheckPrometheus(t *testing.T) {
 		const vector = `{"status":"success","data":{"resultType":"vector","result":[%s]}}`
 		switch _, password, _ := r.BasicAuth(); {
 		case r.URL.Path == "/api/v2/status" && r.Header.Get("Authorization") == "Bearer s3cret":
-			fmt.Fprint(w, `{"config":{"original":"route: {receiver: a}"}}`)
+			fmt.Fprint(w, `{"config":{"original":"{route: {receiver: a}, inhibit_rules: [{target_matchers: [severity=critical]}]}"}}`)
 		case password != "s3cret" || r.Header.Get("X-Scope-OrgID") != "a":
 			w.WriteHeader(http.StatusUnauthorized)
 		case strings.HasPrefix(r.URL.Path, "/slow"):
@@ -60,7 +60,7 @@ func TestCheckPrometheus(t *testing.T) {
 		"URL LOGIN --alertmanager.url=URL": {code: 5, says: "/api/v2/status: HTTP status 401"},
 		"URL LOGIN ALLOW":                  {code: 0, says: "rules: /api/v1/rules: the server does not have"},
 
-		"URL LOGIN ALLOW --alertmanager.url=URL --alertmanager.token-file=FILE": {code: 3, says: "inhibition rules"},
+		"URL LOGIN ALLOW --alertmanager.url=URL --alertmanager.token-file=FILE": {code: 4, says: "can mute critical alerts"},
 	} {
 		code, stdout, stderr := commandLine(t.Context(), "check prometheus "+words.Replace(line))
 		if code != want.code || !strings.Contains(stdout+stderr, want.says) || strings.Contains(stdout+stderr, "s3cret") {

@@ -135,11 +135,8 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 			return a.Labels["kind"] != "quorum_lost" || a.Labels["severity"] == "none" || a.Status.State != "active"
 		})
 	}
-	etcdtest.Eventually(t, time.Minute, "one alert on the lost quorum, from the exporter", func() bool {
-		alerts := active()
-		return len(alerts) == 1 && alerts[0].Labels["origin"] == "exporter"
-	})
-	alert := active()[0]
+	etcdtest.Eventually(t, time.Minute, "one alert on the lost quorum from each rule set", func() bool { return len(active()) == 2 })
+	alert := slices.DeleteFunc(active(), func(a alerttest.Alert) bool { return a.Labels["origin"] != "exporter" })[0]
 	contains(t, fmt.Sprint(alert.Labels, alert.Annotations), []string{"cluster:north", "etcd:main", "team:db", "needed for a quorum: 2"}, nil)
 	if code, _ := get(t, alert.Annotations["status_url"]); code != http.StatusOK {
 		t.Errorf("the link to the status page gets the status %d", code)

@@ -23,6 +23,8 @@ type Options struct {
 	Prometheus   Server
 	Alertmanager Server // without a URL, routes are not checked
 	Site         promql.Site
+	// Watchdog says that the dead man's switch has a receiver, so that it must be loaded even if no other helper alert is.
+	Watchdog bool
 	// AllowUnchecked has those of Subjects that do not make the health unknown if they cannot be checked.
 	AllowUnchecked []string
 }
@@ -34,6 +36,8 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+
+	f.watchdog = o.Watchdog
 	if err := f.collect(ctx, o); err != nil {
 		return Report{}, err
 	}

@@ -16,6 +16,8 @@ import (
 type facts struct {
 	site promql.Site
 	sets []*setFacts
+	// watchdog says that the dead man's switch has a receiver.
+	watchdog bool
 
 	rules         answer[[]loadedRule]
 	settings      answer[settings]
@@ -24,7 +26,7 @@ type facts struct {
 	// targets is asked for only if one is down, because the list has all targets of the server.
 	targets answer[[]target]
 
-	// routing is nil if no Alertmanager is given. inhibitions are those that it should have.
+	// routing is nil if no Alertmanager is given. inhibitions are the bundled ones.
 	routing     *answer[routing]
 	inhibitions []inhibition
 }

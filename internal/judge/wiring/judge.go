@@ -21,11 +21,15 @@ type judgement struct {
 	broken map[*rule]bool
 	// clusters are those of the sets in use.
 	clusters []*scraped
+	// kept has whether the result of a rule can have a label.
+	kept map[ruleLabel]bool
 }
 
 // judge returns what follows from the facts. It makes no request and reads no clock.
 func judge(f *facts, allowUnchecked []string) Report {
-	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}}
+	j := &judgement{
+		facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}, kept: map[ruleLabel]bool{},
+	}
 	j.report = Report{
 		Findings: []Finding{}, NotChecked: []Unchecked{}, Targets: []Target{},
 		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{},

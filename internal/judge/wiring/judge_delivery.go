@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // judgeDelivery follows the critical alerts from Prometheus to their receivers.
@@ -33,7 +34,9 @@ func (j *judgement) judgeDelivery() {
 		j.skip(subjectRoutes, "%v", j.routing.err)
 	default:
 		j.judgeRoutes()
-		j.judgeInhibitions()
+		j.judgeHelpers()
+		j.judgeMutedPages()
+		j.judgeMissingInhibitions()
 	}
 }
 
@@ -50,7 +53,7 @@ func (j *judgement) judgeRoutes() {
 	routes := map[string]Route{}
 	for _, c := range j.clusters {
 		for _, r := range filter(c.set.writers[alerts], (*rule).pages) {
-			alert, sent := j.settings.value.Alerting.Relabelling.Apply(j.alertLabels(c, r))
+			alert, sent := j.settings.value.Alerting.Relabelling.Apply(j.alertLabels(c.set, r, c.labelsOf(c.witnesses[0])))
 			receivers := []Receiver{}
 			if sent {
 				receivers = j.routing.value.receivers(alert)
@@ -68,7 +71,7 @@ func (j *judgement) judgeRoutes() {
 	for _, route := range sortedValues(routes) {
 		route.Alerts, route.Clusters = unique(route.Alerts), unique(route.Clusters)
 		j.report.Routes = append(j.report.Routes, route)
-		if !slices.ContainsFunc(route.Receivers, func(r Receiver) bool { return len(r.Channels) > 0 }) {
+		if !slices.ContainsFunc(route.Receivers, hasChannel) {
 			j.find(Finding{
 				Code: "alerts_reach_nobody", Severity: cluster.Critical,
 				Text:   fmt.Sprintf("Critical alerts reach %s: %s.", describe(route.Receivers), some(route.Alerts)),
@@ -78,16 +81,54 @@ func (j *judgement) judgeRoutes() {
 	}
 }
 
-// alertLabels returns the labels that an alert of a cluster has before relabelling. Those of its rule
+func hasChannel(r Receiver) bool { return len(r.Channels) > 0 }
+
+// judgeHelpers finds the loaded alerts of severity none that become messages.
+func (j *judgement) judgeHelpers() {
+	for _, a := range j.possibleAlerts(func(r *rule) bool { return r.isHelper() && len(j.copies[r]) > 0 }) {
+		receivers := filter(j.routing.value.receivers(a.labels), hasChannel)
+		if len(receivers) == 0 || a.rule.Alert == rules.WatchdogAlert && j.routing.value.singlesOut(a.labels) {
+			continue
+		}
+
+		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
+			"If you use " + rules.WatchdogAlert + ", give it a route of its own."
+		j.find(Finding{
+			Code: "helper_alerts_sent", Severity: cluster.Warning, Advice: advice,
+			Text: fmt.Sprintf("Alerts of severity none, which are not meant for people, reach %s.", describe(receivers)),
+		}, a.rule.Alert)
+	}
+}
+
+// labelsOf returns the labels of one of the cluster's series, as the rules see them.
+func (c *scraped) labelsOf(witness sample) labels {
+	series := witness.Labels.without(nameLabel)
+	maps.Copy(series, c.identity)
+	return series
+}
+
+type ruleLabel struct {
+	rule *rule
+	name string
+}
+
+// keeps caches [ruleSet.keeps], which walks many queries and has the same result for every target.
+func (j *judgement) keeps(set *setFacts, r *rule, name string) bool {
+	key := ruleLabel{rule: r, name: name}
+	if _, known := j.kept[key]; !known {
+		j.kept[key] = set.keeps(r, name)
+	}
+	return j.kept[key]
+}
+
+// alertLabels returns the labels that an alert on a series has before relabelling. Those of its rule
 // override those of the series, and both override the external ones.
-func (j *judgement) alertLabels(c *scraped, r *rule) labels {
+func (j *judgement) alertLabels(set *setFacts, r *rule, series labels) labels {
 	alert := labels{}
 	maps.Copy(alert, j.settings.value.Global.ExternalLabels)
 
-	series := c.witnesses[0].Labels.without(nameLabel)
-	maps.Copy(series, c.identity)
 	for name, value := range series {
-		if c.set.keeps(r, name) {
+		if j.keeps(set, r, name) {
 			alert[name] = value
 		}
 	}
@@ -114,21 +155,4 @@ func (j *judgement) ruleLabels(r *rule, series labels) labels {
 		}
 	}
 	return best
-}
-
-func (j *judgement) judgeInhibitions() {
-	theirs := map[string]bool{}
-	for _, i := range j.routing.value.Inhibitions {
-		theirs[i.String()] = true
-	}
-
-	missing := filter(j.inhibitions, func(i inhibition) bool { return !theirs[i.String()] })
-	for _, i := range missing {
-		j.find(Finding{
-			Code: "inhibitions_missing", Severity: cluster.Warning,
-			Text: fmt.Sprintf("Alertmanager lacks %d of our %d inhibition rules, so one fault can be several messages.",
-				len(missing), len(j.inhibitions)),
-			Advice: "Copy `inhibit_rules` from the output of `etcd-monitor render alertmanager`, rendered with your configuration.",
-		}, i.String())
-	}
 }

@@ -156,14 +156,25 @@ func (s *ruleSet) pair(loaded []loadedRule) map[*rule][]copyOf {
 	return copies
 }
 
+// expected returns the rules that must be loaded. Whether they were rendered without helper alerts is taken
+// from what is loaded, because the user of a chart has no configuration file to give to the check.
+func (j *judgement) expected(set *ruleSet) []*rule {
+	loaded := func(r *rule) bool { return len(j.copies[r]) > 0 }
+	if slices.ContainsFunc(set.rules, func(r *rule) bool { return r.isHelper() && r.Alert != rules.WatchdogAlert && loaded(r) }) {
+		return set.rules
+	}
+	return filter(set.rules, func(r *rule) bool { return !r.isHelper() || loaded(r) || r.Alert == rules.WatchdogAlert && j.watchdog })
+}
+
 func (j *judgement) compareRules(set *ruleSet, loaded []loadedRule) {
 	copies := set.pair(loaded)
 	maps.Copy(j.copies, copies)
-	count := RuleCount{Set: set.name, Expected: len(set.rules)}
+	expected := j.expected(set)
+	count := RuleCount{Set: set.name, Expected: len(expected)}
 	var missing []string
 	pages, broken := false, map[*rule]bool{}
 
-	for _, r := range set.rules {
+	for _, r := range expected {
 		broken[r] = !slices.ContainsFunc(copies[r], func(c copyOf) bool { return !c.fails() })
 		switch {
 		case len(copies[r]) == 0:

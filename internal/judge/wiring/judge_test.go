@@ -19,6 +19,8 @@ import (
 // The positions of the sets in the facts.
 const ofExporter, ofNative, ofAPIServer = 0, 1, 2
 
+const discardingHelpers = "{receiver: pager, routes: [{receiver: nobody, matchers: [severity=none]}]}"
+
 var bundledFacts = sync.OnceValues(func() (*facts, error) { return newFacts(promql.Site{}) })
 
 // healthyFacts returns the cluster prod, with the exporter's and the native rules, and all their inputs.
@@ -35,7 +37,7 @@ func healthyFacts(t testing.TB) *facts {
 		f.scrape(set, labels{"cluster": "prod"}, "a", 100)
 	}
 	f.alertmanagers.value = []string{"http://alertmanager.example"}
-	f.route("{receiver: pager}")
+	f.route(discardingHelpers)
 	return f
 }
 
@@ -308,12 +310,14 @@ func TestJudgeDelivery(t *testing.T) {
 	judgeAll(t, []judgeCase{
 		{name: "a label that rules drop", codes: "alerts_reach_nobody", says: `"nobody" (no channel)`, change: func(f *facts) {
 			f.route(byNamespace)
+			f.dropHelpers()
 			f.sets[ofExporter].witnesses[0].Labels["namespace"], f.sets[ofNative].witnesses[0].Labels["namespace"] = "a", "a"
 		}},
 		{name: "a label that the chart adds", says: `"pager" (slack; depends on the time: night)`, change: func(f *facts) {
 			f.route(byNamespace)
 			f.rules.value = nil
 			f.load(ofExporter, labels{"namespace": "a"})
+			f.dropHelpers()
 		}},
 		{name: "dropped", codes: "alerts_reach_nobody", says: "drops them", change: func(f *facts) {
 			f.alerting("{alert_relabel_configs: [{source_labels: [origin], regex: native, action: drop}]}")
@@ -323,10 +327,6 @@ func TestJudgeDelivery(t *testing.T) {
 			change: func(f *facts) { f.alerting("{alertmanagers: [{alert_relabel_configs: [{}]}]}") },
 		},
 		{name: "no Alertmanager", codes: "no_alertmanager", change: func(f *facts) { f.alertmanagers.value = nil }},
-		{
-			name: "inhibition", codes: "inhibitions_missing", says: "lacks 1 of",
-			change: func(f *facts) { f.routing.value.Inhibitions = f.inhibitions[1:] },
-		},
 		{name: "invalid routes", codes: "routes?", change: func(f *facts) { f.route("{match_re: {a: (}}") }},
 	})
 }

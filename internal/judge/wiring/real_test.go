@@ -94,7 +94,7 @@ func testWired(t *testing.T, exporter, members string) {
 	site := promql.Site{Keep: []string{"team"}}
 	var files []string
 	for _, set := range []string{rules.Exporter, rules.Native} {
-		text, err := rules.Render(set, rules.Options{Site: site, Links: rules.Links{Runbooks: "https://wiki.example/"}})
+		text, err := rules.Render(set, rules.Options{Site: site, NoHelpers: true, Links: rules.Links{Runbooks: "https://wiki.example/"}})
 		etcdtest.OK(t, err)
 		files = append(files, tempFile(t, string(text)))
 	}
@@ -134,8 +134,20 @@ scrape_configs:
 		t.Errorf("%s, with the routes %+v", r.Health, r.Routes)
 	}
 
+	plain := `{route: {receiver: all}, receivers: [{name: all, webhook_configs: [{url: "` + sink.URL + `"}]}]}`
+	for text, want := range map[string]string{plain: "", releasedFile(t, "1.1.0"): "inhibitions_mute_pages"} {
+		// The receivers of the released file are replaced, and only its inhibition rules are left.
+		var file map[string]any
+		etcdtest.OK(t, parseYAML(text, &file))
+		etcdtest.OK(t, parseYAML(plain, &file))
+		delete(file, "global")
+		other := o
+		other.Alertmanager.URL = alerttest.Run(t, buildtest.Tool(t, "alertmanager"), yamlFile(t, file)).URL
+		awaitReport(t, other, wantCodes(want))
+	}
+
 	o.Site = promql.Site{}
-	awaitReport(t, o, wantCodes("inhibitions_missing rules_other_settings"))
+	awaitReport(t, o, wantCodes("rules_other_settings"))
 }
 
 // testEachDropped has a job for each expected metric, which drops it and names its cluster after it.

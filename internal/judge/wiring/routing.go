@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -37,6 +38,19 @@ type inhibition struct {
 	Source matchers `yaml:"source_matchers"`
 	Target matchers `yaml:"target_matchers"`
 	Equal  []string
+
+	SourceMatch   equalMatchers  `yaml:"source_match"`
+	SourceMatchRE regexpMatchers `yaml:"source_match_re"`
+	TargetMatch   equalMatchers  `yaml:"target_match"`
+	TargetMatchRE regexpMatchers `yaml:"target_match_re"`
+}
+
+func (i inhibition) sources() matchers {
+	return slices.Concat(i.Source, matchers(i.SourceMatch), matchers(i.SourceMatchRE))
+}
+
+func (i inhibition) targets() matchers {
+	return slices.Concat(i.Target, matchers(i.TargetMatch), matchers(i.TargetMatchRE))
 }
 
 func parseRouting(text string) (routing, error) {
@@ -58,6 +72,13 @@ func (r routing) receivers(alert labels) []Receiver {
 		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: times})
 	}
 	return all
+}
+
+// singlesOut reports whether an alert takes another way than any of ours would, because of what it is.
+func (r routing) singlesOut(alert labels) bool {
+	other := alert.without()
+	other["alertname"], other["kind"], other["severity"] = "EtcdOther", "other", "other"
+	return !reflect.DeepEqual(r.Route.ends(alert, ""), r.Route.ends(other, ""))
 }
 
 // ends returns the deepest routes that take an alert, each with the receiver that it has or inherits.
@@ -97,7 +118,12 @@ func (r routing) channels(name string) []string {
 
 // String returns the same text for rules with the same meaning.
 func (i inhibition) String() string {
-	return i.Source.text() + " mutes " + i.Target.text() + " at equal " + strings.Join(unique(slices.Clone(i.Equal)), ", ")
+	source, target := i.sources(), i.targets()
+	text := source.text() + " mutes " + target.text()
+	if len(i.Equal) == 0 {
+		return text
+	}
+	return text + " at equal " + strings.Join(unique(slices.Clone(i.Equal)), ", ")
 }
 
 // The three ways in which a route can have matchers.

@@ -43,6 +43,8 @@ func (r *rule) title() string {
 
 func (r *rule) pages() bool { return r.Labels["severity"] == "critical" }
 
+func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
+
 // prepare sets the fields that are not in the file.
 func (r *rule) prepare(group string) (err error) {
 	r.group, r.fixed = group, labels{nameLabel: cmp.Or(r.Record, alerts), "alertname": r.Alert}
