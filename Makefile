@@ -102,6 +102,10 @@ test-race: test-programs ## make test with the race detector
 test-rules: rule-tools test-programs ## rules and dashboards, with promtool, replays and Grafana's library; and whatever else computes for long
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
+.PHONY: test-promtool
+test-promtool: ## promtool test rules rules/tests/*.yml, as users run it (a quarter of an hour)
+	"$$(tools/build.sh promtool)" test rules rules/tests/*.yml
+
 test-integration: tools test-programs ## real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
 	@$(FIND_RACE); rc=0; \
 		$(call tier,integration) -apart -p $(P) $(PACKAGES) -- -vet off $$race || rc=$$?; \

@@ -67,16 +67,44 @@ func unitTests(t *testing.T, pattern string) []string {
 	return files
 }
 
+// TestRules runs each file as users do: unchanged, and with all rules.
 func TestRules(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	rules := bundled(t)
 	for _, file := range unitTests(t, "*.yml") {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
-			promtool(t, append([]string{"test", "rules"}, withRules(t, rules, filepath.Base(file), read(t, file))...)...)
+			promtool(t, "test", "rules", file)
 		})
 	}
+}
+
+// promtool evaluates the groups that a file omits in a random order, so its tests could pass by chance.
+func TestGroupOrder(t *testing.T) {
+	for _, file := range unitTests(t, "*.yml") {
+		golden(t, file, withGroupOrder(t, read(t, file)))
+	}
+}
+
+var loadedRules = regexp.MustCompile(`(?m)^(rule_files: \[(.*)\]\n)(?:group_eval_order: .*\n)?`)
+
+// withGroupOrder makes a file of tests/ list all groups that it loads, in the order of the rule files.
+func withGroupOrder(t *testing.T, tests string) string {
+	t.Helper()
+	found := loadedRules.FindStringSubmatch(tests)
+	if found == nil {
+		t.Fatalf("there is no line rule_files: [...] in the file that begins with %.80q", tests)
+	}
+
+	var groups []string
+	for file := range strings.SplitSeq(found[2], ", ") {
+		for _, r := range rulesOf(t, filepath.Join("tests", file)) {
+			groups = append(groups, r.group)
+		}
+	}
+
+	order := "group_eval_order: [" + strings.Join(slices.Compact(groups), ", ") + "]\n"
+	return strings.Replace(tests, found[0], found[1]+order, 1)
 }
 
 // bundled returns the rules of all files.
@@ -181,23 +209,29 @@ func needed(rules []rule, test string) []rule {
 
 var (
 	selectors = regexp.MustCompile(`([a-zA-Z_][a-zA-Z0-9_:]*)(?:\{([^}]*)\})?`)
-	matchers  = regexp.MustCompile(`(\w+)(=~?)"([^"]*)"`)
+	matchers  = regexp.MustCompile(`(\w+)(=~?|![=~])"([^"]*)"`)
 )
 
-// selector is a name in a query, with a pattern for each label that it requires.
+// selector is a name in a query, with its conditions on labels.
 type selector struct {
-	name   string
-	labels map[string]*regexp.Regexp
+	name     string
+	matchers []labelCondition
+}
+
+type labelCondition struct {
+	name    string
+	pattern *regexp.Regexp
+	negated bool
 }
 
 var selectorsOf = cached(func(query string) (all []selector) {
 	for _, found := range selectors.FindAllStringSubmatch(query, -1) {
-		s := selector{found[1], map[string]*regexp.Regexp{}}
+		s := selector{name: found[1]}
 		for _, m := range matchers.FindAllStringSubmatch(found[2], -1) {
-			if m[2] == "=" {
+			if !strings.HasSuffix(m[2], "~") {
 				m[3] = regexp.QuoteMeta(m[3])
 			}
-			s.labels[m[1]] = whole(m[3])
+			s.matchers = append(s.matchers, labelCondition{name: m[1], pattern: whole(m[3]), negated: m[2][0] == '!'})
 		}
 		all = append(all, s)
 	}
@@ -217,16 +251,12 @@ func cached[T any](f func(string) T) func(string) T {
 
 // matches reports whether a rule may write series with the labels of a selector.
 func (r rule) matches(s selector) bool {
-	// It reads every other alert, and no rule reads it.
-	if strings.HasSuffix(r.Alert, "FaultKnown") && s.name != r.Alert && s.labels["alertname"] == nil {
-		return false
-	}
-	for name, pattern := range s.labels {
-		label, known := r.Labels[name] // otherwise it comes from the expression
-		if name == "alertname" {
+	for _, m := range s.matchers {
+		label, known := r.Labels[m.name] // otherwise it comes from the expression
+		if m.name == "alertname" {
 			label, known = r.Alert, true
 		}
-		if known && !pattern.MatchString(label) {
+		if known && m.pattern.MatchString(label) == m.negated {
 			return false
 		}
 	}

@@ -113,6 +113,8 @@ func (c *yamlChecker) check(text string) (kind string, err error) {
 	switch {
 	case has("apiVersion"):
 		return "object of Kubernetes", c.object(o)
+	case has("tests"):
+		return "test of rules", nil // TestManualTestingRules runs it
 	case has("scrape_configs", "rule_files"):
 		return "configuration of Prometheus", c.prometheus(o)
 	case has("relabel_configs", "metric_relabel_configs"):

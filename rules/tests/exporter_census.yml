@@ -1,38 +1,36 @@
-# What a census has found, in a Pushgateway. Time starts at 0, when the database was copied.
+# What a census has found, in a Pushgateway. Time starts at 0, and the census is two days old at 20m.
 rule_files: [../etcd-monitor.rules.yml]
-# Rules read limits that another group records. The order makes sure that they read
-# those of the same evaluation.
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:
   - name: one resource takes more than 40 % of the quota
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3000'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
       # The smallest quota counts.
-      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '8000000000x3000'}
-      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m2",source="status",instance="a:8080",job="etcd-monitor"}', values: '16000000000x3000'}
-      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="prod",instance="",job="etcd-monitor-census"}', values: '0x3000'}
-      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="admissionreports.kyverno.io",instance="",job="etcd-monitor-census"}', values: '4000000000x3000'}
-      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="pods",instance="",job="etcd-monitor-census"}', values: '3200000000x3000'}
-      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="other",instance="",job="etcd-monitor-census"}', values: '8000000000x3000'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '8000000000x30'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m2",source="status",instance="a:8080",job="etcd-monitor"}', values: '16000000000x30'}
+      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="prod",instance="",job="etcd-monitor-census"}', values: '-171600x30'}
+      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="admissionreports.kyverno.io",instance="",job="etcd-monitor-census"}', values: '4000000000x30'}
+      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="pods",instance="",job="etcd-monitor-census"}', values: '3200000000x30'}
+      - {series: 'etcd_monitor_census_resource_bytes{cluster="prod",resource="other",instance="",job="etcd-monitor-census"}', values: '8000000000x30'}
       # The quota is unknown, or there is none.
-      - {series: 'etcd_monitor_cluster_up{cluster="unknown",instance="a:8080",job="etcd-monitor"}', values: '1x3000'}
-      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="unknown",instance="",job="etcd-monitor-census"}', values: '0x3000'}
-      - {series: 'etcd_monitor_census_resource_bytes{cluster="unknown",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x3000'}
-      - {series: 'etcd_monitor_cluster_up{cluster="none",instance="a:8080",job="etcd-monitor"}', values: '1x3000'}
-      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="none",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '1e300x3000'}
-      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="none",instance="",job="etcd-monitor-census"}', values: '0x3000'}
-      - {series: 'etcd_monitor_census_resource_bytes{cluster="none",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x3000'}
+      - {series: 'etcd_monitor_cluster_up{cluster="unknown",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="unknown",instance="",job="etcd-monitor-census"}', values: '-171600x30'}
+      - {series: 'etcd_monitor_census_resource_bytes{cluster="unknown",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x30'}
+      - {series: 'etcd_monitor_cluster_up{cluster="none",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="none",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '1e300x30'}
+      - {series: 'etcd_monitor_census_timestamp_seconds{cluster="none",instance="",job="etcd-monitor-census"}', values: '-171600x30'}
+      - {series: 'etcd_monitor_census_resource_bytes{cluster="none",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x30'}
     promql_expr_test:
       - eval_time: 1m
         expr: ALERTS{alertname="EtcdDatabaseResourceLarge"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDatabaseResourceLarge",alertstate="firing",cluster="prod",resource="admissionreports.kyverno.io",severity="warning",origin="exporter",kind="database_resource_large",type="disk_usage"}'}
-      - {eval_time: 2879m, expr: 'count(ALERTS{alertname="EtcdDatabaseResourceLarge"})', exp_samples: [{value: 1}]}
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="EtcdDatabaseResourceLarge"})', exp_samples: [{value: 1}]}
       # Nothing has counted the database for two days.
-      - {eval_time: 2880m, expr: 'ALERTS{alertname="EtcdDatabaseResourceLarge"}', exp_samples: []}
+      - {eval_time: 20m, expr: 'ALERTS{alertname="EtcdDatabaseResourceLarge"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdDatabaseResourceLarge
         eval_time: 1m

@@ -1,6 +1,6 @@
 # Rolling restarts and repairs, each beside a fault that looks similar.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:
@@ -97,21 +97,6 @@ tests:
         expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdProposalsFailing",alertstate="firing"}[20m]))
         exp_samples:
           - {value: 1, labels: '{cluster="failing"}'}
-
-  - name: watchers that move to another member are no leak
-    interval: 2m
-    input_series:
-      - {series: 'etcd_monitor_cluster_up{cluster="moved",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
-      - {series: 'etcd_monitor_cluster_up{cluster="leak",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
-      - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}
-      - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m2",instance="a:8080",job="etcd-monitor"}', values: '12000x15 _x704 0x15'}
-      - {series: 'etcd_monitor_member_watchers{cluster="leak",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}
-      - {series: 'etcd_monitor_member_watchers{cluster="leak",member="m2",instance="a:8080",job="etcd-monitor"}', values: '12000x15 _x704 12000x15'}
-    promql_expr_test:
-      - eval_time: 1460m
-        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdWatcherExplosion",alertstate="firing"}[1460m]))
-        exp_samples:
-          - {value: 1, labels: '{cluster="leak"}'}
 
   - name: a database that was cleaned up is not filling up
     interval: 1m

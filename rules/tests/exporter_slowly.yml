@@ -1,8 +1,6 @@
 # Alerts that take hours or days to fire.
 rule_files: [../etcd-monitor.rules.yml]
-# Rules read limits that another group records. The order makes sure that they read
-# those of the same evaluation.
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 5m
 
 tests:
@@ -104,3 +102,18 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdWatcherExplosion",alertstate="firing",cluster="prod",member="m1",severity="warning",origin="exporter",kind="watcher_explosion",type="resource"}'}
       - {eval_time: 33h, expr: 'count by (member) (count_over_time(ALERTS{alertname="EtcdWatcherExplosion",alertstate="firing"}[33h]))', exp_samples: [{value: 1, labels: '{member="m1"}'}]}
+
+  - name: watchers that move to another member are no leak
+    interval: 2m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="moved",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
+      - {series: 'etcd_monitor_cluster_up{cluster="leak",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
+      - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}
+      - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m2",instance="a:8080",job="etcd-monitor"}', values: '12000x15 _x704 0x15'}
+      - {series: 'etcd_monitor_member_watchers{cluster="leak",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}
+      - {series: 'etcd_monitor_member_watchers{cluster="leak",member="m2",instance="a:8080",job="etcd-monitor"}', values: '12000x15 _x704 12000x15'}
+    promql_expr_test:
+      - eval_time: 1460m
+        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdWatcherExplosion",alertstate="firing"}[1460m]))
+        exp_samples:
+          - {value: 1, labels: '{cluster="leak"}'}

@@ -1,8 +1,6 @@
 # Stalls of seconds.
 rule_files: [../etcd-monitor.rules.yml]
-# Rules read limits that another group records. The order makes sure that they read
-# those of the same evaluation.
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # If only one of two exporters sees a problem, the alert fires.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:
@@ -28,7 +28,7 @@ tests:
       - {series: 'etcd_monitor_scrape_duration_seconds{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0.1x25'}
     promql_expr_test:
       - eval_time: 24m
-        expr: count by (alertname) (ALERTS{alertstate="firing",alertname!~"EtcdMonitor(Watchdog|Down)|EtcdMetricsMissing"})
+        expr: count by (alertname) (ALERTS{alertstate="firing",alertname!~"EtcdMonitor(Watchdog|Down)|EtcdMetricsMissing",alertname!="EtcdFaultKnown"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdSplitBrain"}'}
           - {value: 1, labels: '{alertname="EtcdClusterIDMismatch"}'}

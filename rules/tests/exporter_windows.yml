@@ -1,7 +1,7 @@
 # How long the rules use the last value of a series. '1x3' is 1 1 1 1, and _
 # for a missing sample.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-latency-bounds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:
@@ -80,6 +80,7 @@ tests:
           - {value: 200, labels: 'etcd_monitor:db_size_bytes{cluster="prod",member="m1"}'}
           - {value: 201, labels: 'etcd_monitor:db_in_use_bytes{cluster="prod",member="m1"}'}
           - {value: 202, labels: 'etcd_monitor:db_quota_bytes{cluster="prod",member="m1"}'}
+          - {value: 0.9900990099009901, labels: 'etcd_monitor:db_quota_ratio{cluster="prod",member="m1"}'}
           - {value: 205, labels: 'etcd_monitor:watchers{cluster="prod",member="m1"}'}
       - eval_time: 7m
         expr: '{__name__=~"etcd_monitor:.*revision"}'

@@ -1,5 +1,6 @@
 # Alerts that take a day or longer. '1x3' is 1 1 1 1.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 5m
 
 tests:
@@ -138,3 +139,16 @@ tests:
               command: etcdctl endpoint status --cluster -w table
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+
+  - name: watchers that move to another member are no leak
+    interval: 2m
+    input_series:
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",instance="1",job="etcd"}', values: '6000x15 _x704 18000x15'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",instance="2",job="etcd"}', values: '12000x15 _x704 0x15'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="leak",instance="1",job="etcd"}', values: '6000x15 _x704 18000x15'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="leak",instance="2",job="etcd"}', values: '12000x15 _x704 12000x15'}
+    promql_expr_test:
+      - eval_time: 1460m
+        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdServerWatcherExplosion",alertstate="firing"}[1460m]))
+        exp_samples:
+          - {value: 1, labels: '{cluster="leak"}'}

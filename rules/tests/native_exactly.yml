@@ -1,5 +1,6 @@
 # Values exactly at a limit, and members with two scrapers. '1x3' is 1 1 1 1.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 1m
 
 tests:
@@ -37,7 +38,7 @@ tests:
       - {series: 'etcd_server_slow_apply_total{cluster="more",job="etcd",instance="1"}', values: '1000+6.3x25'}
     promql_expr_test:
       - eval_time: 24m
-        expr: count by (alertname, cluster, severity) (ALERTS{alertstate="firing"})
+        expr: count by (alertname, cluster, severity) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})
         exp_samples:
           - {labels: '{alertname="EtcdServerWALFsyncSlow",cluster="tenth",severity="warning"}', value: 1}
           - {labels: '{alertname="EtcdServerWALFsyncSlow",cluster="tenth",severity="critical"}', value: 1}

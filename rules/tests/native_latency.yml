@@ -1,7 +1,7 @@
 # Slow disks, networks and requests. '1x3' is 1 1 1 1.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 30s
-group_eval_order: [etcd-native-members, etcd-native-latency]
 
 tests:
   - name: syncs of 110 ms warn after ten minutes; 100 ms, or only a few syncs, do not

@@ -1,8 +1,8 @@
 # Mistakes of other rule bundles, with one test each. docs/migrating.md has the
 # list. '1x3' is 1 1 1 1.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 1m
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources]
 
 tests:
   - name: three of five members are a quorum, one of three is not
@@ -34,7 +34,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="three",instance="8",job="etcd"}', values: '1x9 stale'}
     promql_expr_test:
       - eval_time: 15m
-        expr: count by (alertname, cluster) (ALERTS{alertstate="firing",kind!="server_metrics_missing"})
+        expr: count by (alertname, cluster) (ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"})
         exp_samples:
           - {value: 2, labels: '{alertname="EtcdServerMemberDown",cluster="five"}'}
           - {value: 2, labels: '{alertname="EtcdServerMemberDown",cluster="three"}'}
@@ -57,7 +57,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="b",instance="4",job="etcd"}', values: '1x60'}
       - {series: 'etcd_server_has_leader{cluster="four",instance="7",job="other"}', values: '1x60'}
     promql_expr_test:
-      - {eval_time: 1h, expr: 'count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing"}[1h])', exp_samples: []}
+      - {eval_time: 1h, expr: 'count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"}[1h])', exp_samples: []}
 
   - name: leader changes between scrapes show, even if three other clusters have none
     interval: 1m
@@ -79,7 +79,7 @@ tests:
       - {series: 'etcd_server_leader_changes_seen_total{cluster="c",instance="3",job="etcd"}', values: '1x80'}
       - {series: 'etcd_server_leader_changes_seen_total{cluster="d",instance="4",job="etcd"}', values: '1x80'}
     promql_expr_test:
-      - {eval_time: 50m, expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing",kind!="server_metrics_missing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerLeaderFlapping",cluster="a"}'}]}
+      - {eval_time: 50m, expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerLeaderFlapping",cluster="a"}'}]}
 
   - name: a database that is 85 % full warns, and the message names the quota
     interval: 1m
@@ -128,7 +128,7 @@ tests:
       - {series: 'grpc_server_handling_seconds_bucket{cluster="c",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary",instance="1",job="etcd",le="10"}', values: '0+6x60'}
       - {series: 'grpc_server_handling_seconds_bucket{cluster="c",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary",instance="1",job="etcd",le="+Inf"}', values: '0+6x60'}
     promql_expr_test:
-      - {eval_time: 1h, expr: 'count by (alertname, method) (count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing"}[1h]))', exp_samples: []}
+      - {eval_time: 1h, expr: 'count by (alertname, method) (count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"}[1h]))', exp_samples: []}
 
   - name: ten failed proposals in five minutes are ten in the message
     interval: 1m
@@ -166,7 +166,7 @@ tests:
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="idle",instance="2",job="etcd"}', values: '0+1x60'}
     promql_expr_test:
       - eval_time: 30m
-        expr: count by (alertname, cluster, severity) (ALERTS{alertstate="firing",kind!="server_metrics_missing"})
+        expr: count by (alertname, cluster, severity) (ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdServerWALFsyncSlow",cluster="busy",severity="warning"}'}
           - {value: 1, labels: '{alertname="EtcdServerBackendCommitSlow",cluster="busy",severity="warning"}'}

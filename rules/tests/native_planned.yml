@@ -1,6 +1,6 @@
 # Rolling restarts and repairs, each beside a fault that looks similar.
 rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 1m
 
 tests:
@@ -63,19 +63,6 @@ tests:
         expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdServerSlowReadIndex",alertstate="firing"}[20m]))
         exp_samples:
           - {value: 1, labels: '{cluster="failing"}'}
-
-  - name: watchers that move to another member are no leak
-    interval: 2m
-    input_series:
-      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",instance="1",job="etcd"}', values: '6000x15 _x704 18000x15'}
-      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",instance="2",job="etcd"}', values: '12000x15 _x704 0x15'}
-      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="leak",instance="1",job="etcd"}', values: '6000x15 _x704 18000x15'}
-      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="leak",instance="2",job="etcd"}', values: '12000x15 _x704 12000x15'}
-    promql_expr_test:
-      - eval_time: 1460m
-        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdServerWatcherExplosion",alertstate="firing"}[1460m]))
-        exp_samples:
-          - {value: 1, labels: '{cluster="leak"}'}
 
   - name: a database that was cleaned up is not filling up
     interval: 1m

@@ -1,5 +1,6 @@
 # Quorum and leaders, as reported by the members. '1x3' is 1 1 1 1.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 30s
 
 tests:
@@ -65,7 +66,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="c",instance="2",job="etcd"}', values: '0x20'}
       - {series: 'etcd_server_has_leader{cluster="c",instance="3",job="etcd"}', values: '0x20'}
     promql_expr_test:
-      - {eval_time: 5m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost"}'}]}
+      - {eval_time: 5m, expr: 'count by (alertname) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost"}'}]}
 
   - name: a lost quorum shows if two clusters in one job have cluster labels
     interval: 30s
@@ -101,7 +102,7 @@ tests:
       - {series: 'etcd_server_id{instance="4",job="etcd",server_id="4"}', values: '1x4 1x20'}
     promql_expr_test:
       - eval_time: 8m
-        expr: count by (alertname, cluster, instance) (ALERTS{alertstate="firing"})
+        expr: count by (alertname, cluster, instance) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdServerMemberNoLeader",cluster="etcd",instance="4"}'}
 
@@ -119,7 +120,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="c",instance="5",job="etcd"}', values: '1x3 0x40'}
       - {series: 'etcd_server_id{cluster="c",instance="5",job="etcd",server_id="5"}', values: '1x3 1x40'}
     promql_expr_test:
-      - {eval_time: 15m, expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",kind!="server_metrics_missing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerMemberNoLeader",instance="5"}'}]}
+      - {eval_time: 15m, expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerMemberNoLeader",instance="5"}'}]}
 
   - name: a learner that still reports a leader does not hide a lost quorum
     interval: 30s
@@ -131,7 +132,7 @@ tests:
       - {series: 'etcd_server_id{cluster="c",instance="2",job="etcd",server_id="2"}', values: '1x20'}
       - {series: 'etcd_server_is_learner{cluster="c",instance="2",job="etcd"}', values: '1x20'}
     promql_expr_test:
-      - {eval_time: 5m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost"}'}]}
+      - {eval_time: 5m, expr: 'count by (alertname) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost"}'}]}
 
   - name: one of two scrapers that sees a leader is enough
     interval: 30s
@@ -143,7 +144,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="c",instance="2",job="etcd",replica="b"}', values: '1x20'}
       - {series: 'etcd_server_id{cluster="c",instance="2",job="etcd",replica="b",server_id="2"}', values: '1x20'}
     promql_expr_test:
-      - {eval_time: 8m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
+      - {eval_time: 8m, expr: 'ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"}', exp_samples: []}
 
   - name: learners in other clusters, jobs and instances do not hide voting members
     interval: 30s
@@ -154,7 +155,7 @@ tests:
       - {series: 'etcd_server_is_learner{cluster="c",instance="1",job="other"}', values: '1x20'}
       - {series: 'etcd_server_is_learner{cluster="c",instance="2",job="etcd"}', values: '1x20'}
     promql_expr_test:
-      - {eval_time: 5m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
+      - {eval_time: 5m, expr: 'ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"}', exp_samples: []}
 
   - name: a cluster whose members all crash pages after two minutes, for as long as they are targets
     interval: 30s
@@ -253,7 +254,7 @@ tests:
       - {series: 'etcd_server_id{cluster="d",instance="d/1",job="etcd",server_id="1",via="proxy"}', values: '1x30'}
       - {series: 'etcd_server_has_leader{cluster="d",instance="d/1",job="etcd",via="proxy"}', values: '1x30'}
     promql_expr_test:
-      - {eval_time: 8m, expr: 'count by (alertname, cluster, via) (ALERTS{alertstate="firing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerClusterUnreachable",cluster="c",via="proxy"}'}]}
+      - {eval_time: 8m, expr: 'count by (alertname, cluster, via) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerClusterUnreachable",cluster="c",via="proxy"}'}]}
 
   - name: a member without a leader warns after two minutes, until three minutes after it has one again
     interval: 30s
@@ -316,7 +317,7 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="c",instance="c/1",job="etcd",via="proxy"}', values: '1x20'}
       - {series: 'etcd_server_id{cluster="c",instance="c/1",job="etcd",via="proxy",server_id="3"}', values: '1x20'}
     promql_expr_test:
-      - {eval_time: 5m, expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost",cluster="c"}'}]}
+      - {eval_time: 5m, expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerQuorumLost",cluster="c"}'}]}
 
   - name: on Kubernetes, a pod is a member, not a cluster
     interval: 30s
@@ -329,7 +330,7 @@ tests:
       - {series: 'etcd_server_id{endpoint="http",instance="10.0.0.3:2381",job="kube-etcd",namespace="kube-system",pod="etcd-3",server_id="3"}', values: '1x20'}
     promql_expr_test:
       - eval_time: 5m
-        expr: count by (alertname, cluster, pod) (ALERTS{alertstate="firing"})
+        expr: count by (alertname, cluster, pod) (ALERTS{alertstate="firing",alertname!="EtcdServerFaultKnown"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdServerMemberNoLeader",cluster="kube-etcd",pod="etcd-1"}'}
     alert_rule_test:

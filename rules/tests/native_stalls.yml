@@ -1,7 +1,7 @@
 # Stalls of seconds.
 rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 30s
-group_eval_order: [etcd-native-members, etcd-native-latency]
 
 tests:
   - name: syncs beyond the last bucket in three minutes, without a defragmentation

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// TestManualTestingRules runs the commands of the page on its files. The example must notice other limits and labels.
+func TestManualTestingRules(t *testing.T) {
+	suite.Rules(t)
+	blocks := readManualPage(t, repo+"/docs/testing-rules.md").blocks
+	if len(blocks) != 3 {
+		t.Fatalf("got %d blocks, want the commands, the configuration and the test", len(blocks))
+	}
+	commands, configuration, test := blocks[0].text, blocks[1].text, blocks[2].text
+
+	dir := t.TempDir()
+	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, filepath.Join(dir, "etcd-monitor")))
+	etcdtest.OK(t, os.Symlink(buildtest.Tool(t, "promtool"), filepath.Join(dir, "promtool")))
+	write(t, filepath.Join(dir, "limits.test.yml"), test)
+
+	for _, c := range []struct{ name, from, to, want string }{
+		{name: "as printed", want: "SUCCESS"},
+		{name: "another limit", from: "0.6", to: "0.8", want: "got:"},
+		{name: "another label", from: "[team]", to: "[site]", want: "got:"},
+	} {
+		write(t, filepath.Join(dir, "monitor.yml"), strings.Replace(configuration, c.from, c.to, 1))
+		cmd := suite.Command(t, "bash", "-euc", commands)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+dir)
+
+		out, err := cmd.CombinedOutput()
+		if (err == nil) != (c.want == "SUCCESS") || !strings.Contains(string(out), c.want) {
+			t.Errorf("%s: %v, want %q in:\n%s", c.name, err, c.want, out)
+		}
+	}
+}
