@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // typical are the scenarios that are replayed unless ETCD_MONITOR_FAULTS names others: one of each family.
@@ -37,6 +38,32 @@ func TestSoakMessages(t *testing.T) {
 	replay(t, "all")
 }
 
+// With the exporter's rules alone, the usual faults raise one alert each, with the helper alerts and without.
+func TestOneAlertForOneFault(t *testing.T) {
+	suite.Rules(t)
+	want := map[string]string{
+		"leader killed": "EtcdMemberDown", "two of three killed": "EtcdQuorumLost",
+		"no space": "EtcdAlarmActive", "exporter killed": "EtcdMonitorDown",
+	}
+
+	for name, options := range map[string]rules.Options{"helpers": {}, "no helpers": {NoHelpers: true, Watchdog: true}} {
+		text, err := rules.Render(rules.Exporter, options)
+		etcdtest.OK(t, err)
+		file := filepath.Join(t.TempDir(), "rules.yml")
+		etcdtest.OK(t, os.WriteFile(file, text, 0o600))
+
+		for _, s := range slices.DeleteFunc(recorded(), func(s *scenario) bool { return want[s.name] == "" }) {
+			t.Run(s.name+", "+name, func(t *testing.T) {
+				t.Parallel()
+				got := lines(s.messages(t, variant{name: "busy", load: "busy"}, file))
+				if len(got) != 2 || !strings.Contains(got[0], " "+want[s.name]+" ") {
+					t.Errorf("people receive %q, want %s and its resolution", got, want[s.name])
+				}
+			})
+		}
+	}
+}
+
 func replay(t *testing.T, wanted ...string) {
 	want := readGolden(t)
 	if *update {
@@ -50,15 +77,15 @@ func replay(t *testing.T, wanted ...string) {
 		for _, v := range s.variants() {
 			t.Run(s.file(v.name), func(t *testing.T) {
 				t.Parallel()
-				want.compare(t, s, v, lines(s.messages(t, v)))
+				want.compare(t, s, v, lines(s.messages(t, v, ruleFiles()...)))
 			})
 		}
 	}
 }
 
 // messages replays a variant, and checks what must hold whatever the golden file says.
-func (s *scenario) messages(t *testing.T, v variant) []message {
-	posts, repaired := s.evaluate(t, v)
+func (s *scenario) messages(t *testing.T, v variant, files ...string) []message {
+	posts, repaired := s.evaluate(t, v, files...)
 	etcdtest.OK(t, os.WriteFile(filepath.Join(t.ArtifactDir(), s.file(v.name)+".json"), posts, 0o600))
 	got := deliver(t, posts)
 

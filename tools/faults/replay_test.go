@@ -64,11 +64,12 @@ func (v variant) choose(series map[string][]float64) {
 type evaluation struct {
 	First, From, Until, Limit time.Time
 	Scrape, Evaluation, Past  time.Duration
+	Shuffle                   uint64
 	Series                    map[string][]run
 }
 
 // evaluate returns what Prometheus posts to Alertmanager, and when the repair began, if there was one.
-func (s *scenario) evaluate(t *testing.T, v variant) (posts []byte, repaired time.Time) {
+func (s *scenario) evaluate(t *testing.T, v variant, files ...string) (posts []byte, repaired time.Time) {
 	t.Helper()
 	r := readRecording(t, s.recordingFile(v.load))
 	v.choose(r.series)
@@ -95,16 +96,36 @@ func (s *scenario) evaluate(t *testing.T, v variant) (posts []byte, repaired tim
 	}
 	in.Until, in.Limit, in.Series = end.Add(afterRepair), end.Add(untilQuiet), p.stretch(r.series)
 
+	return in.posts(t, files...), repaired
+}
+
+// posts returns what Prometheus posts to Alertmanager with these rule files.
+func (in evaluation) posts(t *testing.T, files ...string) []byte {
+	t.Helper()
 	var encoded bytes.Buffer
 	etcdtest.OK(t, gob.NewEncoder(&encoded).Encode(in))
-	return pipe(t, encoded.Bytes(), "prometheus-replay", ruleFiles()...), repaired
+	return pipe(t, encoded.Bytes(), "prometheus-replay", files...)
 }
 
 // message is one notification on one channel.
 type message struct {
 	At                             time.Time
 	Receiver, Status, Group, Title string
-	Alerts                         []struct{ Labels, Annotations map[string]string }
+	Alerts                         []sentAlert
+	Silences                       []silence
+}
+
+type sentAlert struct {
+	Status              string
+	StartsAt            time.Time
+	Labels, Annotations map[string]string
+}
+
+// silence is what somebody got who pressed Silence in a message.
+type silence struct {
+	At       time.Time
+	Matchers string
+	Shown    []sentAlert
 }
 
 // String returns the severity or RESOLVED, and the names of the alerts.
@@ -121,15 +142,23 @@ func (m message) String() string {
 // deliver returns the messages that Alertmanager sends to people, in order.
 func deliver(t *testing.T, posts []byte, flags ...string) []message {
 	t.Helper()
-	out := pipe(t, posts, "alertmanager-replay", append(flags, filepath.Join(*rulesDir, "alertmanager.yml"))...)
-	var all []message
-	etcdtest.OK(t, json.NewDecoder(bytes.NewReader(out)).Decode(&all))
-
+	all := route(t, posts, ourRoutes(), flags...)
 	watchdog := func(m message) bool { return m.Receiver == "watchdog" }
 	if !slices.ContainsFunc(all, watchdog) {
 		t.Fatal("not even the dead man's switch was delivered")
 	}
-	all = slices.DeleteFunc(all, watchdog)
+	return slices.DeleteFunc(all, watchdog)
+}
+
+func ourRoutes() string { return filepath.Join(*rulesDir, "alertmanager.yml") }
+
+// route returns all messages of an Alertmanager with this configuration file, in order.
+func route(t *testing.T, posts []byte, config string, flags ...string) []message {
+	t.Helper()
+	out := pipe(t, posts, "alertmanager-replay", append(flags, config)...)
+	var all []message
+	etcdtest.OK(t, json.NewDecoder(bytes.NewReader(out)).Decode(&all))
+
 	slices.SortFunc(all, func(a, b message) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Receiver, b.Receiver))
 	})

@@ -66,8 +66,16 @@ func replay(t *testing.T) {
 	check(t, err)
 	templates.ExternalURL = &url.URL{Scheme: "http", Host: "alertmanager.example.com"}
 
-	box := &inbox{templates: templates}
-	store := start(t, conf, box)
+	box := &inbox{templates: templates, ours: len(conf.Templates) > 0}
+	store, silences := start(t, conf, box)
+	for _, p := range readPresses(t) {
+		time.AfterFunc(time.Until(p.At), func() {
+			if err := p.silence(t.Context(), box, silences); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+
 	for i, p := range posts {
 		// Each post is a little later, so that none races with a timer that an earlier one has set.
 		time.Sleep(time.Until(p.At) + time.Duration(i)*time.Microsecond)
@@ -83,7 +91,7 @@ func replay(t *testing.T) {
 }
 
 // start connects the parts as the daemon does, with its defaults and without peers.
-func start(t *testing.T, conf *config.Config, box *inbox) *mem.Alerts {
+func start(t *testing.T, conf *config.Config, box *inbox) (*mem.Alerts, *silence.Silences) {
 	registry, events, features := prometheus.NewRegistry(), eventrecorder.NopRecorder(), featurecontrol.NoopFlags{}
 	store, err := mem.NewAlerts(t.Context(), 30*time.Minute, 0, nil, logger, events, registry, features)
 	check(t, err)
@@ -115,7 +123,7 @@ func start(t *testing.T, conf *config.Config, box *inbox) *mem.Alerts {
 	t.Cleanup(inhibitor.Stop)
 	t.Cleanup(dispatcher.Stop)
 	synctest.Wait()
-	return store
+	return store, silences
 }
 
 func channels[C notify.ResolvedSender](box *inbox, receiver string, configs []C) (list []notify.Integration) {
@@ -128,6 +136,7 @@ func channels[C notify.ResolvedSender](box *inbox, receiver string, configs []C)
 // inbox takes the place of every channel.
 type inbox struct {
 	templates *template.Template
+	ours      bool // whether the configuration has the bundled templates
 
 	mu       sync.Mutex // guards messages
 	messages []message
@@ -137,12 +146,15 @@ type message struct {
 	*template.Data
 	At           time.Time
 	Group, Title string
+	Silences     []pressed
 }
 
 func (b *inbox) Notify(ctx context.Context, alerts ...*alert.Alert) (retry bool, err error) {
 	m := message{At: time.Now(), Data: notify.GetTemplateData(ctx, b.templates, alerts, logger)}
 	m.Group, _ = notify.GroupKey(ctx)
-	m.Title, err = b.templates.ExecuteTextString(`{{ template "etcd.title" . }}`, m.Data)
+	if b.ours {
+		m.Title, err = b.templates.ExecuteTextString(`{{ template "etcd.title" . }}`, m.Data)
+	}
 
 	b.mu.Lock()
 	defer b.mu.Unlock()

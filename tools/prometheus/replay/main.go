@@ -12,7 +12,9 @@ import (
 	"fmt"
 	"log"
 	"maps"
+	"math/rand/v2"
 	"os"
+	"reflect"
 	"slices"
 	"time"
 
@@ -29,7 +31,10 @@ type input struct {
 	First              time.Time // of the first scrape
 	Scrape, Evaluation time.Duration
 	// Rules are evaluated from From to Until, and on to Limit while an alert is pending or firing.
+	// If those two are equal, alerts may remain.
 	From, Until, Limit time.Time
+	// Shuffle is the seed for the order of the groups, which is arbitrary in a server. 0 sorts them by name.
+	Shuffle uint64
 	// Past is how long recorded series have had the values of the first evaluations.
 	Past   time.Duration
 	Series map[string][]run
@@ -70,8 +75,12 @@ func replay(ctx context.Context, files []string) error {
 		return err
 	}
 
+	if in.Shuffle != 0 {
+		rand.New(rand.NewPCG(in.Shuffle, 0)).Shuffle(len(groups), reflect.Swapper(groups))
+	}
+
 	var posts []post
-	for at, active := in.From, true; !at.After(in.Until) || active; at = at.Add(in.Evaluation) {
+	for at, active := in.From, true; !at.After(in.Until) || active && in.Limit.After(in.Until); at = at.Add(in.Evaluation) {
 		if at.After(in.Limit) {
 			return errors.New("an alert is still pending or firing when the scrapes end")
 		}
@@ -92,12 +101,14 @@ func replay(ctx context.Context, files []string) error {
 func load(ctx context.Context, files []string, every time.Duration, db *memory, to rules.Sender) ([]*rules.Group, error) {
 	p := parser.NewParser(parser.Options{})
 	engine := promql.NewEngine(promql.EngineOpts{
-		MaxSamples: 50_000_000, Timeout: 2 * time.Minute, Parser: p, EnableAtModifier: true, EnableNegativeOffset: true,
+		MaxSamples: 50_000_000, Timeout: 2 * time.Minute, EnableAtModifier: true, EnableNegativeOffset: true,
+		Parser:                   parseOnce{Parser: p, trees: map[string]parser.Expr{}},
 		NoStepSubqueryIntervalFn: func(int64) int64 { return every.Milliseconds() },
 	})
 	manager := rules.NewManager(&rules.ManagerOptions{
-		Context: ctx, Logger: promslog.New(&promslog.Config{}), Parser: p, ResendDelay: time.Minute,
-		AppendableV2: db, QueryFunc: rules.EngineQueryFunc(engine, db),
+		Context: ctx, Logger: promslog.New(&promslog.Config{}), ResendDelay: time.Minute,
+		Parser: printOnce{p}, RuleDependencyController: inOrder{},
+		AppendableV2: db, QueryFunc: skipIdle(rules.EngineQueryFunc(engine, db), db),
 		NotifyFunc: rules.SendAlerts(to, "http://prometheus.example.com"),
 	})
 	byKey, errs := manager.LoadGroups(every, labels.EmptyLabels(), "", nil, false, files...)
@@ -110,6 +121,23 @@ func load(ctx context.Context, files []string, every time.Duration, db *memory, 
 		groups = append(groups, byKey[key])
 	}
 	return groups, errors.Join(errs...)
+}
+
+// skipIdle does not repeat a query that has neither input nor a result, until there are new series.
+func skipIdle(query rules.QueryFunc, db *memory) rules.QueryFunc {
+	idleWith := map[string]int{}
+	return func(ctx context.Context, text string, at time.Time) (promql.Vector, error) {
+		if series, ok := idleWith[text]; ok && series == len(db.byLabels) {
+			return nil, nil
+		}
+
+		before := db.selected
+		result, err := query(ctx, text, at)
+		if err == nil && len(result) == 0 && db.selected == before {
+			idleWith[text] = len(db.byLabels)
+		}
+		return result, err
+	}
 }
 
 // evaluate reports whether an alert that is meant for people is pending or firing.

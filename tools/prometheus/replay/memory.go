@@ -23,6 +23,7 @@ import (
 type memory struct {
 	byName   map[string][]*series
 	byLabels map[string]*series
+	selected int // series that queries have matched, with or without samples in their range
 }
 
 type series struct {
@@ -123,6 +124,7 @@ func (m *memory) find(_ bool, hints *storage.SelectHints, matchers ...*labels.Ma
 			found.list = append(found.list, series{s.labels, s.times[from:to], s.values[from:to]})
 		}
 	}
+	m.selected += len(found.list)
 	return found
 }
 

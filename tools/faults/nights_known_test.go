@@ -1,0 +1,58 @@
+package faults
+
+import (
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// inNorth is a fault from one minute to another.
+func inNorth(from, to time.Duration, what trouble, hit ...int) fault {
+	return fault{trouble: what, owner: "north", hit: hit, from: from * time.Minute, to: to * time.Minute}
+}
+
+func (f fault) flapping(on, off time.Duration) fault {
+	f.on, f.off = on, off
+	return f
+}
+
+// These nights are too rare to leave them to a few dozen draws.
+func TestHardNights(t *testing.T) {
+	suite.Rules(t)
+
+	exporter, native := setup{exporters: 1, exporterRules: true}, setup{exporters: 1, nativeRules: true}
+	both := setup{exporters: 1, exporterRules: true, nativeRules: true}
+	vanishing := func(s setup) setup { s.vanishing = true; return s }
+	silence := []press{pressAt(7*time.Minute, "north", 0)}
+
+	for name, n := range map[string]night{
+		"a warning is silenced, then the quorum is lost": {
+			setup: exporter, faults: []fault{inNorth(2, 25, partitioned, 2), inNorth(12, 25, killed, 1)}, presses: silence,
+		},
+		"a second outage takes the exporter with it": {
+			setup: both, faults: []fault{inNorth(1, 3, killed, 1, 2), inNorth(9, 22, nodesLost, 0, 1)},
+		},
+		"a member with a slow disk dies": {
+			setup: exporter, faults: []fault{inNorth(1, 30, slowSyncs, 2), inNorth(10, 30, killed, 2)},
+		},
+		"a member with a slow disk vanishes": {
+			setup: vanishing(native), faults: []fault{inNorth(1, 30, slowSyncs, 2), inNorth(10, 30, killed, 2)},
+		},
+		"the exporter vanishes with its cluster":   {setup: vanishing(exporter), faults: []fault{inNorth(1, 80, nodesLost, 0, 1, 2)}},
+		"all members vanish for more than an hour": {setup: vanishing(native), faults: []fault{inNorth(1, 80, killed, 0, 1, 2)}},
+		"the exporter is locked out before an outage": {
+			setup: exporter, faults: []fault{inNorth(1, 20, lockedOut, 0), inNorth(2, 20, killed, 1, 2)},
+		},
+		"the exporter keeps crashing in an outage": {
+			setup:  exporter,
+			faults: []fault{inNorth(1, 25, exporterDead, 0).flapping(150*time.Second, 90*time.Second), inNorth(1, 25, killed, 0, 1, 2)},
+		},
+		"the last member keeps crashing": {
+			setup:  native,
+			faults: []fault{inNorth(1, 25, killed, 0).flapping(time.Minute, time.Minute), inNorth(1, 25, killed, 1, 2)},
+		},
+	} {
+		t.Run(name, n.test)
+	}
+}
