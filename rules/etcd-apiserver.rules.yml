@@ -20,6 +20,8 @@
 #   what the same evaluation has recorded.
 # * Every API server reports the same database, so sizes and counts are maximums, not
 #   sums. They are -1 if the API server could not read them, and are left out then.
+# * A page stays for a day if its input disappears: the API server may have died of the fault.
+#   Its value is 0 then, and its text says that there is no measurement.
 #
 # Requires Prometheus 2.42 or later.
 groups:
@@ -165,15 +167,24 @@ groups:
           max by (cluster, storage) (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or 0 * group by (cluster, storage) (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+          and on (cluster, storage) label_replace(label_join(
+            last_over_time(etcd_apiserver:db_size_bytes[1d])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          unless on (cluster, storage) label_replace(label_join(
+            etcd_apiserver:db_size_bytes
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} has almost reached its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
           description: >-
+            {{ if $value -}}
             The database of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of the quota that is set in the
             rules. At 100 % Kubernetes can no longer create or change objects. Act now.
             {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster) ALERTS{cluster=%q,origin=\"apiserver\"})" $labels.cluster | query }}
-            The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+            The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
@@ -285,13 +296,22 @@ groups:
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or 0 * group by (cluster) (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
+          and on (cluster) label_replace(label_join(
+            last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          unless on (cluster) label_replace(label_join(
+            etcd_apiserver:write_errors:ratio_rate5m
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} are failing ({{ $value | humanizePercentage }}).'
+          summary: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} are failing{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
           description: >-
+            {{ if $value -}}
             {{ $value | humanizePercentage }} of the writes in {{ $labels.cluster }} fail. The database may be full, or etcd
-            unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks.
+            unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} were failing.'
           command: kubectl get --raw /readyz/etcd
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md

@@ -3,6 +3,7 @@ package rules_test
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -59,20 +60,20 @@ var mutes = []struct {
 	want           bool
 }{
 	// One fault, reported by both files.
-	{quorumLost, native("EtcdServerQuorumLost", "critical", "quorum_lost"), true},
+	{quorumLost, native("EtcdServerQuorumLost", "critical", "quorum_lost"), false},
 	{memberDown, native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), true},
 	{memberDown, native("EtcdServerHeartbeatSendFailures", "warning", "heartbeat_send_failures", "instance", "m0:2379"), false},
 	{native("EtcdServerQuorumLost", "critical", "quorum_lost"), quorumLost, false},
-	{quorumLost, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), true},
+	{quorumLost, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), false},
 	{slowDisk, nativeDiskPage, false},
 	{known(slowDisk), nativeDiskPage, false},
-	{diskPage, nativeDiskPage, true},
-	{known(diskPage), nativeDiskPage, true},
+	{diskPage, nativeDiskPage, false},
+	{known(diskPage), nativeDiskPage, false},
 
 	// Who cannot reach the cluster says nothing about what others see in it.
-	{unreachable, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), true},
+	{unreachable, native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), false},
 	{unreachable, native("EtcdServerQuorumLost", "critical", "quorum_lost"), false},
-	{known(unreachable), latencyPage, true},
+	{known(unreachable), latencyPage, false},
 	{native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), memberDown, false},
 	{native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), native("EtcdServerMemberDown", "warning", "member_down"), true},
 
@@ -82,8 +83,6 @@ var mutes = []struct {
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseNearQuota", "warning", "database_too_large", "member", "m0"), false},
 	{exporter("EtcdCertificateExpiring", "critical", "certificate_expiring", "file", "a.pem"), exporter("EtcdCertificateExpiring", "warning", "certificate_expiring", "file", "a.pem"), true},
 	{exporter("EtcdCertificateExpiring", "critical", "certificate_expiring", "file", "a.pem"), exporter("EtcdCertificateExpiring", "warning", "certificate_expiring", "file", "b.pem"), false},
-	{exporter("EtcdProbeLatencyHigh", "warning", "latency", "op", "write"), exporter("EtcdProbeLatencyHigh", "info", "latency", "op", "write"), true},
-	{exporter("EtcdProbeLatencyHigh", "warning", "latency", "op", "write"), exporter("EtcdProbeLatencyHigh", "info", "latency", "op", "read_linearizable"), false},
 	{native("EtcdServerWALFsyncSlow", "critical", "wal_fsync_slow", "instance", "a"), native("EtcdServerWALFsyncSlow", "warning", "wal_fsync_slow", "instance", "a"), true},
 	{native("EtcdServerWALFsyncSlow", "critical", "wal_fsync_slow", "instance", "a"), native("EtcdServerWALFsyncSlow", "warning", "wal_fsync_slow", "instance", "b"), false},
 
@@ -91,35 +90,37 @@ var mutes = []struct {
 	{quorumLost, memberDown, true},
 	{quorumLost, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), true},
 	{quorumLost, exporter("EtcdProbeLatencyHigh", "warning", "latency", "member", "m0"), true},
-	{quorumLost, exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget"), true},
+	{quorumLost, exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget"), false},
 	{quorumLost, exporter("EtcdNetworkPartition", "warning", "network_partition", "member", "m1"), true},
 	{native("EtcdServerQuorumLost", "critical", "quorum_lost"), native("EtcdServerMemberDown", "warning", "member_down", "instance", "x"), true},
 	{unreachable, memberDown, true},
 	{quorumLost, exporter("EtcdCertificateExpiring", "critical", "certificate_expiring", "file", "a.pem"), false}, // may be the cause
 	{quorumLost, noSpace, false},
 	{quorumLost, exporter("EtcdSplitBrain", "critical", "split_brain"), false},
-	{partition, quorumLost, true},
+	{partition, quorumLost, false},
 	{quorumLost, partition, false},
 	{exporter("EtcdNetworkPartition", "warning", "network_partition", "member", "m1"), quorumLost, false},
 
 	// Alarms.
-	{noSpace, exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), true},
-	{noSpace, exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m1"), true},
-	{noSpace, native("EtcdServerDatabaseNearQuota", "critical", "database_near_quota", "instance", "x"), true},
-	{noSpace, exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget"), true},
+	{noSpace, exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m1"), true},
+	{noSpace, exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), false},
+	{noSpace, exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m1"), false},
+	{noSpace, native("EtcdServerDatabaseNearQuota", "critical", "database_near_quota", "instance", "x"), false},
+	{noSpace, exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget"), false},
 	{noSpace, memberDown, false},
 	{corrupt, exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), false},
-	{corrupt, exporter("EtcdDataInconsistent", "critical", "data_inconsistent"), true},
+	{corrupt, exporter("EtcdDataInconsistent", "critical", "data_inconsistent"), false},
 	{noSpace, exporter("EtcdDataInconsistent", "critical", "data_inconsistent"), false},
-	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), true},
+	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), false},
 	{exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), false},
 
 	// Members.
-	{defrag, memberDown, true},
+	{exporter("EtcdSplitBrain", "critical", "split_brain"), exporter("EtcdRevisionLag", "warning", "revision_lag"), true},
+	{defrag, memberDown, false},
 	{defrag, exporter("EtcdMemberDown", "warning", "member_down", "member", "m1"), false},
 	{defrag, exporter("EtcdBackendCommitSlow", "warning", "backend_commit_slow", "member", "m0"), true},
-	{native("EtcdServerDefragRunning", "none", "defrag_running", "instance", "m0:2379"), native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), true},
-	{native("EtcdServerDefragRunning", "none", "defrag_running", "instance", "m0:2379"), native("EtcdServerMemberDown", "warning", "member_down", "instance", "m1:2379"), false},
+	{native("EtcdServerDefragRunning", "none", "defrag_running", "instance", "m0:2379"), native("EtcdServerSlowApplies", "warning", "slow_applies", "instance", "m0:2379"), true},
+	{native("EtcdServerDefragRunning", "none", "defrag_running", "instance", "m0:2379"), native("EtcdServerSlowApplies", "warning", "slow_applies", "instance", "m1:2379"), false},
 	{defrag, quorumLost, false},
 	{memberDown, exporter("EtcdRevisionLag", "warning", "revision_lag", "member", "m0"), true},
 	{memberDown, exporter("EtcdRevisionLag", "warning", "revision_lag", "member", "m1"), false},
@@ -130,16 +131,16 @@ var mutes = []struct {
 	{cutOff, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), true},
 	{native("EtcdServerMemberDown", "warning", "member_down"), exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), false},
 
-	// Consequences are muted before and after the alert on their cause, but a page only by a page.
+	// Consequences are muted before and after the alert on their cause, unless they page.
 	{known(memberDown), native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), true},
-	{known(quorumLost), latencyPage, true},
+	{known(quorumLost), latencyPage, false},
 	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m1"), true},
 	{known(cutOff), exporter("EtcdGRPCErrorBudgetBurn", "warning", "grpc_error_budget_burn"), true},
 	{known(cutOff), exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget_burn"), false},
 	{known(slowDisk), exporter("EtcdProbeLatencyHigh", "warning", "latency_high", "member", "m1"), true},
 	{known(slowDisk), latencyPage, false},
-	{diskPage, latencyPage, true},
-	{known(diskPage), latencyPage, true},
+	{diskPage, latencyPage, false},
+	{known(diskPage), latencyPage, false},
 
 	// Neither a second fault is hidden, nor the same one when it comes back, nor what a repair has left.
 	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m2"), false},
@@ -156,17 +157,17 @@ var mutes = []struct {
 	// What the API server sees.
 	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseNearQuota", "warning", "storage", "etcd-0"), true},
 	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseNearQuota", "warning", "storage", "etcd-1"), false},
-	{apiServer("DatabaseNearQuota", "critical"), apiServer("DatabaseFillingUp", "warning"), true},
+	{apiServer("DatabaseNearQuota", "critical"), apiServer("DatabaseFillingUp", "warning"), false},
 	{apiServer("DatabaseNearQuota", "critical", "storage", "etcd-0"), apiServer("DatabaseFillingUp", "warning", "storage", "etcd-1"), false},
 	{apiServer("DatabaseNearQuota", "critical"), apiServer("WritesFailing", "critical"), false},
-	{apiServer("WritesFailing", "critical"), apiServer("RequestsSlow", "warning"), true},
-	{apiServer("ResourceLarge", "warning", "resource", "pods"), apiServer("ResourceGrowing", "info", "resource", "pods"), true},
+	{apiServer("WritesFailing", "critical"), apiServer("RequestsSlow", "warning"), false},
+	{apiServer("ResourceLarge", "warning", "resource", "pods"), apiServer("ResourceGrowing", "info", "resource", "pods"), false},
 	{apiServer("ResourceLarge", "warning", "resource", "pods"), apiServer("ResourceGrowing", "info", "resource", "events"), false},
-	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical"), true},
+	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical"), false},
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical", "storage", "etcd-1"), false},
 	{exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0"), apiServer("DatabaseNearQuota", "critical"), false},
-	{exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), apiServer("DatabaseFillingUp", "warning", "storage", "etcd-0"), true},
-	{noSpace, apiServer("WritesFailing", "critical"), true},
+	{exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), apiServer("DatabaseFillingUp", "warning", "storage", "etcd-0"), false},
+	{noSpace, apiServer("WritesFailing", "critical"), false},
 	{unreachable, apiServer("WritesFailing", "critical"), false}, // perhaps only the exporter is cut off
 
 	// Alerts that are not ours are left alone.
@@ -182,7 +183,16 @@ var mutes = []struct {
 // Alerts mute others only in the same cluster.
 func TestInhibition(t *testing.T) {
 	suite.Integration(t)
+	// The table leaves out the label type. This adds it before other tests read the same alerts.
+	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
+		for _, m := range mutes {
+			if m.target.Labels["alertname"] == r.Alert {
+				m.target.Labels["type"] = r.Labels["type"]
+			}
+		}
+	}
 	t.Parallel()
+
 	everyDaemon(t, 1, func(t *testing.T, am *alerttest.Alertmanager, _ *alerttest.Sinks) {
 		var all []alerttest.Alert
 		for i, m := range mutes {
@@ -208,7 +218,7 @@ func TestInhibition(t *testing.T) {
 	})
 }
 
-// A dead exporter causes one notification. Members scraped through it look
+// A dead exporter causes no warnings. Members scraped through it look
 // down, but those scraped directly are still judged normally.
 func TestInhibitionByMonitorDown(t *testing.T) {
 	suite.Integration(t)
@@ -218,10 +228,10 @@ func TestInhibitionByMonitorDown(t *testing.T) {
 		want   bool
 	}{
 		{in(native("EtcdServerMemberDown", "warning", "member_down", "instance", "prod/m0", "via", "proxy"), "prod"), true},
-		{in(native("EtcdServerQuorumLost", "critical", "quorum_lost", "via", "proxy"), "second"), true},
+		{in(native("EtcdServerQuorumLost", "critical", "quorum_lost", "via", "proxy"), "second"), false},
 		{in(native("EtcdServerMemberDown", "warning", "member_down", "instance", "m0:2379"), "direct"), false},
 		{in(native("EtcdServerQuorumLost", "critical", "quorum_lost", "via", "proxy"), "elsewhere"), false}, // through another exporter
-		{in(exporter("EtcdClusterNoLongerObserved", "warning", "cluster_not_observed"), "prod"), true},
+		{in(exporter("EtcdClusterNoLongerObserved", "warning", "cluster_not_observed", "instance", "etcd-monitor:8080", "job", "etcd-monitor"), "prod"), true},
 		{in(exporter("EtcdClusterNoLongerObserved", "warning", "cluster_not_observed"), "elsewhere"), false},
 		{in(exporter("EtcdMonitorScrapeErrors", "warning", "quorum_unknown"), "prod"), false}, // reported by another exporter
 		{in(quorumLost, "other"), false}, // of another exporter

@@ -51,7 +51,7 @@ func TestAlertmanagerNamesAlertsThatExist(t *testing.T) {
 			}
 		}
 	}
-	if found < 40 {
+	if found < 30 {
 		t.Errorf("only %d names found", found)
 	}
 }

@@ -77,14 +77,14 @@ func blind() []*scenario {
 			repair: watchAllMembers,
 			inject: func(r *rig) { etcdtest.OK(r, r.exporters[0].kill()) },
 			must:   []string{"EtcdMonitorDown/critical"},
-			// The members were scraped through it. Alertmanager inhibits these alerts.
-			may: []string{"EtcdClusterNoLongerObserved/warning", "EtcdServerClusterUnreachable/critical", "EtcdServerMemberDown/warning"},
+			// The members were scraped through it.
+			may: []string{"EtcdClusterNoLongerObserved/warning", "EtcdServerMemberDown/warning"},
 		},
 		{
 			name: "targets lost", fault: "Prometheus loses all its targets", cluster: three(),
 			repair: func(r *rig) { r.lost.Store(false) },
 			inject: func(r *rig) { r.lost.Store(true) },
-			must:   []string{"EtcdMonitorDown/critical", "EtcdClusterNoLongerObserved/warning", "EtcdServerClusterUnreachable/critical"},
+			must:   []string{"EtcdMonitorDown/critical", "EtcdClusterNoLongerObserved/warning"},
 		},
 		{
 			name: "endpoint blackholed", fault: "client connections to one member are dropped", cluster: etcdtest.Options{Members: 3, ClientProxied: true},

@@ -111,7 +111,7 @@ func (f *queryForm) groupings() {
 
 func (f *queryForm) selector(s *parser.VectorSelector) {
 	ours := strings.HasPrefix(s.Name, "etcd_monitor_")
-	selects := f.Native && !ours && !strings.Contains(s.Name, ":") && s.Name != "ALERTS"
+	selects := f.Native && !ours && !strings.Contains(s.Name, ":") && !strings.HasPrefix(s.Name, "ALERTS")
 
 	brace := slices.IndexFunc(f.tokens, func(t parser.Item) bool { return t.Pos == s.PosRange.Start })
 	if s.Name != "" {

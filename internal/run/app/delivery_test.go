@@ -78,8 +78,13 @@ func breakAndMend(t *testing.T, p pace) {
 	a.muted("EtcdMemberDown", "two")
 	a.muted("EtcdNoFaultTolerance", "one")
 	a.muted("EtcdServerMemberDown", "one")
-	a.muted("EtcdServerQuorumLost", "two")
-	faults := []string{"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one"}
+	// No page is muted, so the native rules send theirs too.
+	a.notified(a.scaled(4*time.Minute), "EtcdServerQuorumLost", "two", false, onCritical...)
+	a.notified(a.scaled(4*time.Minute), "EtcdServerAlarmActive", "full", false, onCritical...)
+	faults := []string{
+		"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one",
+		"EtcdServerAlarmActive full", "EtcdServerDatabaseNearQuota full", "EtcdServerQuorumLost two",
+	}
 	slow := a.slow("one", "two", "full", "")
 	a.nothingElse("faults", slow, faults...)
 
@@ -91,6 +96,8 @@ func breakAndMend(t *testing.T, p pace) {
 	a.notified(resolution, "EtcdAlarmActive", "full", true, onCritical...)
 	a.notified(resolution, "EtcdQuorumLost", "two", true, onCritical...)
 	a.notified(resolution, "EtcdMemberDown", "one", true, onWarning...)
+	a.notified(resolution, "EtcdServerAlarmActive", "full", true, onCritical...)
+	a.notified(resolution, "EtcdServerQuorumLost", "two", true, onCritical...)
 	a.nothingElse("resolution", slow, faults...)
 	a.oneIncidentEach()
 
@@ -133,8 +140,11 @@ func (a *alerting) oneIncidentEach() {
 		}
 		keys[what] = n.Key
 	}
-	if len(keys) != 2 {
-		a.t.Errorf("pagerduty: incidents %v, want two", keys)
+
+	// This one needs five minutes, which the database may or may not have been full.
+	delete(keys, "EtcdServerDatabaseNearQuota full")
+	if len(keys) != 4 {
+		a.t.Errorf("pagerduty: incidents %v, want two from each rule file", keys)
 	}
 }
 
