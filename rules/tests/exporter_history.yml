@@ -75,7 +75,7 @@ tests:
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="dev",member="m4",instance="a:8080",job="etcd-monitor"}', values: '1000000000x110'}
     promql_expr_test:
       - eval_time: 3h30m
-        expr: count by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp"})
+        expr: count by (cluster, member) (etcd_monitor:db_overflow_ratio > 0)
         exp_samples:
           - {value: 1, labels: '{cluster="prod",member="m2"}'}
           - {value: 1, labels: '{cluster="prod",member="m5"}'}

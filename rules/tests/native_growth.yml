@@ -38,20 +38,20 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
             exp_annotations:
-              summary: 'The database of member 10.0.0.1:2379 of etcd cluster east will be full within a day.'
+              summary: 'The database of member 10.0.0.1:2379 of etcd cluster east is filling up.'
               description: >-
-                At the growth rate of the last six hours, the data of 10.0.0.1:2379 of east will reach 1.021kiB within
-                a day, more than the quota.
+                At its recent growth rate, the database of 10.0.0.1:2379 of east reaches its quota in about 22h 30m 0s.
+                Then etcd rejects writes.
               resolved: The database of member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl census --live=30s
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The database of member m1 of etcd cluster prod will be full within a day.
+              summary: The database of member m1 of etcd cluster prod is filling up.
               description: >-
-                At the growth rate of the last six hours, the data of m1 of prod will reach 1013B within a day, more
-                than the quota.
+                At its recent growth rate, the database of m1 of prod reaches its quota in about 23h 19m 0s.
+                Then etcd rejects writes.
               resolved: The database of member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl census --live=30s
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -74,7 +74,7 @@ tests:
     promql_expr_test:
       - {eval_time: 6h, expr: 'count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}[6h])', exp_samples: []}
 
-  - name: a failed scrape does not restart the half hour, five minutes without scrapes do
+  - name: failed scrapes do not restart the half hour
     interval: 1m
     input_series:
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="short",instance="1",job="etcd"}', values: '400+1x192 stale _x2 600+1x60'}
@@ -82,7 +82,7 @@ tests:
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="long",instance="1",job="etcd"}', values: '400+1x189 stale _x7 600+1x60'}
       - {series: 'etcd_server_quota_backend_bytes{cluster="long",instance="1",job="etcd"}', values: '700x189 stale _x7 700x60'}
     promql_expr_test:
-      - {eval_time: 3h30m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="short"}'}]}
+      - {eval_time: 3h30m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="short"}'}, {value: 1, labels: '{cluster="long"}'}]}
 
   - name: a file that is half empty fires after half an hour if more than 200 MiB are free
     interval: 5m

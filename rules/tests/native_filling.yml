@@ -1,0 +1,41 @@
+# Growth over minutes. filling_test.go generates more shapes and speeds.
+rule_files: [../etcd-native.rules.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: a database that fills in 20 minutes warns until it is repaired; an import and a jump do not
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="m1",job="etcd"}', values: '100+45x20 1000x3 300x5'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="prod",instance="m1",job="etcd"}', values: '100+45x20 1000x3 300x5'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="m1",job="etcd"}', values: '1000x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="import",instance="m1",job="etcd"}', values: '40+90x5 490x24'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="import",instance="m1",job="etcd"}', values: '40+90x5 490x24'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="import",instance="m1",job="etcd"}', values: '1000x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="jump",instance="m1",job="etcd"}', values: '100x9 1000x20'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="jump",instance="m1",job="etcd"}', values: '100x9 1000x20'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="jump",instance="m1",job="etcd"}', values: '1000x30'}
+    promql_expr_test:
+      - {eval_time: 8m, expr: 'ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}', exp_samples: []}
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",cluster="prod",instance="m1",severity="warning",origin="native",kind="database_filling_up",type="disk_usage"}'}
+      # From minute 9 to minute 24.
+      - eval_time: 30m
+        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}[30m]))
+        exp_samples: [{value: 16, labels: '{cluster="prod"}'}]
+    alert_rule_test:
+      - alertname: EtcdServerDatabaseFillingUp
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {cluster: prod, instance: m1, severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The database of member m1 of etcd cluster prod is filling up.
+              description: >-
+                At its recent growth rate, the database of m1 of prod reaches its quota in about 11m 0s.
+                Then etcd rejects writes.
+              resolved: The database of member m1 of etcd cluster prod was filling up.
+              command: etcd-monitor ctl census --live=30s
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+              dashboard_url: /d/etcd-monitor-native?var-cluster=prod
