@@ -160,12 +160,16 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 		c.fail(r, path+".expr", "is missing")
 		return
 	}
+
+	// The native rules consult the exporter's records if those are loaded too, and work without.
+	native := text(get(r, "labels"), "origin") == Native
 	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
 		base := histogramSuffix.ReplaceAllString(name, "")
 		if !c.recorded[name] && !c.metric(name) && !c.metric(base) && !strings.Contains(name, ":") {
 			c.fail(expr, path+".expr", "there is no metric %s", name)
 		}
-		if strings.Contains(name, ":") && !c.recorded[name] {
+		optional := native && strings.HasPrefix(name, "etcd_monitor:")
+		if strings.Contains(name, ":") && !c.recorded[name] && !optional {
 			c.fail(expr, path+".expr", "no rule in this file records %s", name)
 		}
 	}

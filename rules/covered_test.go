@@ -90,6 +90,9 @@ func TestMessagesNameLabelsThatAreThere(t *testing.T) {
 	_, firing := seen(t)
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		for part, text := range r.Annotations {
+			if strings.Contains(text, "cluster!=%q") { // This matcher relies on the alert having no cluster.
+				text = strings.ReplaceAll(text, "$labels.cluster | query", "")
+			}
 			for _, m := range labelUsed.FindAllStringSubmatch(text, -1) {
 				if !slices.ContainsFunc(firing[r.Alert], func(labels string) bool {
 					return carries(labels, r) && regexp.MustCompile(`[{,]`+m[1]+`="`).MatchString(labels)

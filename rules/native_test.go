@@ -143,7 +143,7 @@ func TestNativeMetricsExist(t *testing.T) {
 			}
 		}
 		for _, name := range nativeMetric.FindAllString(nativeRecorded.ReplaceAllString(expr, ""), -1) {
-			if strings.HasPrefix(name, "etcd_monitor_") { // An exporter may overrule an alert.
+			if strings.HasPrefix(name, "etcd_monitor") { // An exporter may overrule an alert.
 				continue
 			}
 			want, ok := byRelease[name]

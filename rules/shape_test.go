@@ -238,6 +238,9 @@ var (
 	humane = regexp.MustCompile(`^\{\{[- ]*(?:\$value|\.Value) \| (?:humanize(?:1024|Duration|Percentage|Timestamp)?|printf "%\.[02]f")[- ]*\}\}$`)
 )
 
+// condition matches an action that prints nothing.
+var condition = regexp.MustCompile(`\{\{ (?:else )?if [^{}]*\}\}`)
+
 // ofNoCluster matches the alerts that are about an exporter.
 var ofNoCluster = regexp.MustCompile(`^EtcdMonitor(Down|NeverUp|ConfigRejected|Watchdog|Storage)`)
 
@@ -267,7 +270,7 @@ func TestAnnotations(t *testing.T) {
 			}
 			for _, a := range []string{"summary", "description"} {
 				text := r.Annotations[a]
-				for _, v := range valued.FindAllString(strings.ReplaceAll(text, "{{ if lt $value 0.0 }}", ""), -1) {
+				for _, v := range valued.FindAllString(condition.ReplaceAllString(text, ""), -1) {
 					if !humane.MatchString(v) {
 						t.Errorf("%s: the %s has a number that is not formatted for people: %s", r.Alert, a, v)
 					}

@@ -3,8 +3,7 @@
 # run the exporter, etcd-monitor.rules.yml covers more; you can load both files.
 #
 #   kind    what happened. etcd-monitor.rules.yml uses the same word for the same
-#           fault: while an alert with origin="exporter" fires, Alertmanager mutes
-#           the one with origin="native" for the same cluster and kind
+#           fault
 #   type    the broad category, for routing and reports
 #
 # How clusters and members are identified:
@@ -51,7 +50,9 @@
 #   start with that function, so a counter of what causes the samples stands in.
 # * A target that cannot be scraped has no series, and that must not look like a
 #   recovery. EtcdServerMemberDown, EtcdServerMemberMissing and
-#   EtcdServerClusterUnreachable take over from the alerts that fall silent.
+#   EtcdServerClusterUnreachable take over from the warnings that fall silent. A page
+#   stays: its expression ends with `or ALERTS{...}` on itself. If the text has a figure,
+#   that part has the value 0, and the text says that there is no measurement.
 #
 # Requires Prometheus 2.42 or later.
 #
@@ -125,17 +126,28 @@ spec:
               , "was", "", "job"), "job", "", "cluster", ".+")
             ) / 2)
 
+        # Clusters of which no voting member can be scraped.
+        - record: etcd_server:cluster_unseen
+          expr: >-
+            group by (cluster, job, via) (last_over_time(etcd_server:member[1h])) unless on (cluster, job, via) etcd_server:has_leader
+
         # An election takes seconds, `for` is a minute. One member without a leader,
         # or two of five, is not a lost quorum as long as another member has one. A lost
-        # scrape must not restart `for`, nor may a dead member's last leader count.
+        # scrape must not restart `for`, nor may a dead member's last leader count. The
+        # longer range is for a last member that keeps crashing.
         - alert: EtcdServerQuorumLost
           expr: >-
             max by (cluster, via) (label_replace(label_join(
               max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+              or max by (cluster, job, via) (max_over_time(etcd_server:has_leader[5m])) == 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
               time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
               unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
           keep_firing_for: 3m
@@ -150,16 +162,19 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # A member that cannot be scraped cannot report that it has no leader. This
-        # resolves by itself an hour after discovery drops the last target, for
-        # example when a cluster is removed on purpose. As long as the targets exist
-        # but are down, it keeps firing. It is silent if the same member on the same host
-        # responds under another name: without a label `cluster`, that is what a job looks
-        # like that was renamed, or is one of two.
+        # A member that cannot be scraped cannot report that it has no leader. This fires as long
+        # as the targets exist but are down. If discovery drops them, the cluster may have been
+        # removed on purpose, so it ends after a day.
+        #
+        # It is silent if the same member on the same host responds under another name: without a
+        # label `cluster`, that is what a job looks like that was renamed, or is one of two. Nor does
+        # it begin for members behind an exporter that is down: that says nothing about them, and
+        # EtcdMonitorDown pages once for all its clusters.
         - alert: EtcdServerClusterUnreachable
           expr: >-
             group by (cluster, via) (label_replace(label_join(
               last_over_time(etcd_server:member[1h])
+              or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) label_replace(label_join(
               etcd_server:has_leader
@@ -173,13 +188,17 @@ spec:
                 etcd_server:member
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
+            unless on (cluster, via) (
+              label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
+              unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
+            )
           for: 2m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
           annotations:
             summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
             description: >-
-              Prometheus scraped voting members of {{ $labels.cluster }} within the last hour, or still has them as
+              Prometheus scraped voting members of {{ $labels.cluster }} within the last day, or still has them as
               targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and
               the cluster is.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
@@ -279,14 +298,20 @@ spec:
               time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} has {{ $value | humanize }} leaders.'
+            summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
             description: >-
+              {{ if $value -}}
               {{ $value | humanize }} members of {{ $labels.cluster }} have been leaders at the same time for more than a
-              minute. If both accept writes, their data diverge.
+              minute. If both accept writes, their data diverge
+              {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
@@ -442,6 +467,8 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # This does not begin while a defragmentation keeps the disk busy. A member that was away
+        # has to work for a while before its syncs can be judged again.
         - alert: EtcdServerWALFsyncSlow
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -451,14 +478,25 @@ spec:
               ) > 0.5
               unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_disk_defrag_inflight == 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 5m
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
             description: >-
+              {{ if $value -}}
               The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
               {{ $labels.cluster }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
-              replaced. Expect leader elections and failed writes.
+              replaced. Expect leader elections and failed writes
+              {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -716,27 +754,38 @@ spec:
 
         # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
         # hour uses up 2 % of the error budget. The short window ends the alert soon
-        # after the problem does. Below one request per second the ratio is noise. The
-        # offset skips clusters without enough history.
-        # The failures of an outage stay in the short window for longer than its own alert
-        # lasts.
+        # after the problem does.
+        #
+        # The page begins only with enough requests and history, and not while the short window has
+        # the failures of an outage that has paged. None of that ends it.
         - alert: EtcdServerGRPCErrorBudgetBurn
           expr: >-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
               and on (cluster, job, via)
               sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
-              and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
-              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            and on (cluster, via) (
+              label_replace(label_join(
+                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
+            )
+            or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              last_over_time(etcd_server:cluster_unseen[5m])
+              unless etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m <= 0.0144
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 2m
           labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is failing {{ $value | humanizePercentage }} of its requests.'
+            summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
             description: >-
+              {{ if $value -}}
               {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} are failing, and have been for
-              long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour.
+              long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour
+              {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
@@ -889,45 +938,109 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
         - alert: EtcdServerDatabaseNearQuota
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_mvcc_db_total_size_in_bytes
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 5m
           labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota ({{ $value | humanizePercentage }}).'
+            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
             description: >-
+              {{ if $value -}}
               The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
-              {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now.
+              {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now
+              {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Extrapolates from the part of the database in use, which grows steadily
-        # where the file grows in steps. It needs three hours of history, or the first
-        # burst after a start would look like a trend. The last two hours must show
-        # the same trend, or a load that has ended would count for six.
-        # If the file is smaller than the data was, the trend is that from before a repair.
+        # The file, and the part of it in use, as fractions of the quota.
+        # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+        - record: etcd_server:db_file_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+        - record: etcd_server:db_data_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        - record: etcd_server:db_file_burst_ratio
+          expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+        - record: etcd_server:db_data_burst_ratio
+          expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+        - record: etcd_server:db_overflow_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            and etcd_server:db_data_ratio > 0.3
+            or 0 * etcd_server:db_data_ratio
+
+        - record: etcd_server:db_fast_fill_seconds
+          expr: >-
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+            - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+            or
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+            - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+            or
+            420 * (1 - etcd_server:db_data_ratio)
+            / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+            - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+
+        - record: etcd_server:db_filling_seconds
+          expr: >-
+            (
+              0 * (etcd_server:db_file_ratio >= 1)
+              or etcd_server:db_fast_fill_seconds
+              or 3900 * (1 - etcd_server:db_file_ratio)
+              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+              or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+              or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+            )
+            and (
+              (
+                etcd_server:db_fast_fill_seconds
+                or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+                unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+                > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+              )
+              unless etcd_server:db_file_ratio > 0.98
+              or
+              etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+            )
+
         - alert: EtcdServerDatabaseFillingUp
           expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 24 * 3600)
-              > (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
-              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 24 * 3600) > last_over_time(etcd_server_quota_backend_bytes[5m])
-              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_server_quota_backend_bytes[5m]) > 0.3
-              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[3m] offset 3h)
-              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+            min by (cluster, via, instance, pod, member) (label_replace(label_join(
+              round(etcd_server:db_filling_seconds, 60)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          for: 30m
           labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} will be full within a day.'
+            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
-              At the growth rate of the last six hours, the data of {{ or $labels.member $labels.pod $labels.instance }}
-              of {{ $labels.cluster }} will reach {{ $value | humanize1024 }}B within a day, more than the quota.
+              At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+              reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl census --live=30s
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1003,6 +1116,10 @@ spec:
               unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)"))
             unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+            or group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
@@ -1257,6 +1374,11 @@ spec:
               last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
               last_over_time(etcd_server:peer_applied[3m] offset 3m)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_server:revision
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 10m
           keep_firing_for: 5m
           labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}

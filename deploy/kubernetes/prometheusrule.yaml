@@ -3,8 +3,7 @@
 #   severity  critical wakes someone up, warning can wait until the morning
 #   origin    exporter
 #   kind      what happened. etcd-native.rules.yml uses the same word for the same
-#             fault: while an alert with origin="exporter" fires, Alertmanager mutes
-#             the one with origin="native" for the same cluster and kind
+#             fault
 #   type      the broad category, for routing and reports
 #
 # Conventions:
@@ -35,6 +34,9 @@
 # * What cannot be measured has no series, so rules that need it stay silent. Other
 #   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
 #   EtcdMonitorDown.
+# * A page ends when its repair is seen, not when its input disappears. So its expression
+#   ends with `or ALERTS{...}` on itself, for as long as its subject is unseen. If the text
+#   has a figure, that part has the value 0, and the text says that there is no measurement.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
 #   configuration set for each cluster. The numbers here are fallbacks; do not edit
 #   them.
@@ -158,23 +160,24 @@ spec:
     # not count targets.
     - name: etcd-monitor-quorum
       rules:
-        # An election takes seconds, `for` is a minute. If two exporters disagree, the
-        # one that sees a quorum is right, because a read succeeded. keep_firing_for
-        # is as long as the failures stay in the windows of the alerts that
-        # Alertmanager mutes under this one.
-        #
-        # Like some other critical alerts, this one stays while no exporter monitors the
-        # cluster. Otherwise the fault would be reported as resolved.
+        # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
+        # sees a quorum is right, because a read succeeded. The longer range is for an exporter
+        # or a last member that keeps crashing, and never answers for a whole minute.
+        # keep_firing_for is as long as the failures stay in the windows of the burn rates.
         - alert: EtcdQuorumLost
           expr: >-
-            max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            (
+              max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+              or max by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+            )
             unless on (cluster) (
               time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
             or
             group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
-            and on (cluster) etcd_monitor:unobserved
+            and on (cluster) etcd_monitor:cluster_unseen
+            unless on (cluster) etcd_monitor_cluster_has_quorum
           for: 1m
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
@@ -197,9 +200,11 @@ spec:
         - alert: EtcdClusterUnreachable
           expr: >-
             max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
+            or max by (cluster) (max_over_time(etcd_monitor_cluster_up[5m])) == 0
             or
             group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
-            and on (cluster) etcd_monitor:unobserved
+            and on (cluster) etcd_monitor:cluster_unseen
+            unless on (cluster) etcd_monitor_cluster_has_quorum
           for: 2m
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
@@ -218,17 +223,20 @@ spec:
 
         # The counterpart for a cluster whose series is gone. After a cluster is
         # deliberately removed from the configuration, this resolves by itself within
-        # an hour.
+        # an hour. If an exporter is down, this names it, so that its page can mute this.
         - alert: EtcdClusterNoLongerObserved
           expr: >-
-            group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
-            unless on (cluster) group by (cluster) (etcd_monitor_cluster_up)
+            (
+              group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+              or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
+            )
+            unless on (cluster) etcd_monitor_cluster_up
           for: 10m
           labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
             description: >-
-              {{ $labels.cluster }} was monitored within the last hour and is not any more. It was removed from the
+              {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
               configuration, or its exporter is gone. No other alert can fire for this cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
             command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
@@ -299,8 +307,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # This mutes EtcdQuorumLost. So it is in the same group, to fire at the same moment,
-        # and it stays for longer.
+        # This pages beside EtcdQuorumLost, and says that restarting members will not help.
         - alert: EtcdNetworkPartition
           expr: >-
             max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
@@ -310,7 +317,7 @@ spec:
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
           for: 1m
-          keep_firing_for: 6m
+          keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
           annotations:
             summary: 'A network partition has cost etcd cluster {{ $labels.cluster }} its quorum: {{ $labels.member }} is cut off.'
@@ -353,7 +360,10 @@ spec:
         # other reason, cluster_id, belongs to the next alert, so that one mistake
         # pages once.
         - alert: EtcdSplitBrain
-          expr: max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+          expr: >-
+            max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+            or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
           for: 30s
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -368,15 +378,21 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         - alert: EtcdClusterIDMismatch
-          expr: max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+          expr: >-
+            max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+            or 0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            unless on (cluster) etcd_monitor_cluster_ids
           for: 2m
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
           annotations:
-            summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ $value | humanize }} different clusters.'
+            summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
             description: >-
+              {{ if $value -}}
               The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
-              Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters.
+              Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
+              {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
@@ -648,7 +664,8 @@ spec:
             and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
             or
             group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-            and on (cluster) etcd_monitor:unobserved
+            and on (cluster) etcd_monitor:cluster_unseen
+            unless on (cluster) etcd_monitor_member_alarm_active
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
           annotations:
@@ -675,7 +692,7 @@ spec:
             max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
             or
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) etcd_monitor:unobserved
+            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
           keep_firing_for: 30m
           labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
           annotations:
@@ -707,6 +724,8 @@ spec:
           expr: >-
             max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
             or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
+            or group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
           annotations:
@@ -720,7 +739,11 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         - alert: EtcdMemberDataDiffers
-          expr: max by (cluster, member) (etcd_monitor_member_data_differs) == 1
+          expr: >-
+            max by (cluster, member) (etcd_monitor_member_data_differs) == 1
+            or group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+            and on (cluster, member) etcd_monitor:member_unseen
+            unless on (cluster, member) etcd_monitor_member_data_differs
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
           annotations:
@@ -769,8 +792,8 @@ spec:
         # etcd raises NOSPACE by the size of the whole file, not by the part in use.
         # Without a quota the exporter reports +Inf, and the ratio is 0.
         #
-        # Alertmanager drops the resolution of a muted alert. So this one and the next stay
-        # until EtcdAlarmActive has ended, if they were sent before it: a minute after `for`.
+        # Alertmanager drops the resolution of a muted alert. So this one stays until
+        # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
         - alert: EtcdDatabaseNearQuota
           expr: >-
             etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
@@ -802,25 +825,27 @@ spec:
             etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
             or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
 
+        # It is too late to begin with this once the database is full.
         - alert: EtcdDatabaseNearQuota
           expr: >-
             etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
-            or
-            etcd_monitor:db_quota_ratio
-            and on (cluster, member) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
-            and on (cluster) etcd_monitor:unobserved
-            or
-            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-            and on (cluster, member)
-            ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="critical"} + 6 * 60
-            < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+            unless on (cluster) (
+              ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+              unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+            )
+            or 0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
+            unless on (cluster, member)
+            etcd_monitor:db_quota_ratio <= on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
           for: 5m
           labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
             summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
             description: >-
+              {{ if $value -}}
               The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-              its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now.
+              its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
+              {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -865,28 +890,95 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Extrapolates from the part of the database in use, which grows steadily
-        # where the file grows in steps. To ignore a cluster that was just filled, it
-        # needs three hours of history, 30 % of the quota in use, and the same trend
-        # within the last two hours. If data arrives in bursts further apart, only the
-        # alerts on the size fire.
-        # If the file is smaller than the data was, the trend is that from before a repair.
-        - alert: EtcdDatabaseFillingUp
+        # The file, and the part of it in use, as fractions of the quota.
+        - record: etcd_monitor:db_file_ratio
           expr: >-
-            predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > on (cluster, member) etcd_monitor:db_quota_bytes
-            and on (cluster, member)
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) > on (cluster, member) etcd_monitor:db_quota_bytes
-            and on (cluster, member)
-            etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_quota_bytes > 0.3
-            and on (cluster, member) last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-            unless on (cluster, member) etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          for: 30m
+            max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
+            / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+        - record: etcd_monitor:db_data_ratio
+          expr: >-
+            max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
+            / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+
+        # The growth within seven minutes (420 seconds; the range adds one evaluation). That
+        # covers an import of five minutes, even with two minutes between scrapes.
+        - record: etcd_monitor:db_file_burst_ratio
+          expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
+        - record: etcd_monitor:db_data_burst_ratio
+          expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
+
+        # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
+        # was just filled, it needs three hours of history, 30 % of the quota in use, and the
+        # same trend over two and six hours.
+        # If the file is smaller than the data was, the trend is that from before a repair.
+        - record: etcd_monitor:db_overflow_ratio
+          expr: >-
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m])
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_data_ratio > 0.3
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+            or 0 * etcd_monitor:db_data_ratio
+
+        # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
+        # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
+        # significant compared with the free quota.
+        # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
+        # 2. The file is full in two hours, and has grown for long, possibly in steps.
+        # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
+        #    ahead, because the time between two hourly compactions looks the same.
+        - record: etcd_monitor:db_fast_fill_seconds
+          expr: >-
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+            - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+            or
+            420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+            - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+            or
+            420 * (1 - etcd_monitor:db_data_ratio)
+            / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+            - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+
+        # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
+        # * It begins with fast growth, or with half an hour of slow growth, unless the database is
+        #   full already. Slow growth does not count if one burst explains it, or after any large
+        #   burst below half the quota.
+        # * It continues while any of the estimates in the first part has a value, so through the
+        #   pause between two steps, and while the file is full. It ends if the file shrinks.
+        - record: etcd_monitor:db_filling_seconds
+          expr: >-
+            (
+              0 * (etcd_monitor:db_file_ratio >= 1)
+              or etcd_monitor:db_fast_fill_seconds
+              or 3900 * (1 - etcd_monitor:db_file_ratio)
+              / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+              or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+              or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
+            )
+            and (
+              (
+                etcd_monitor:db_fast_fill_seconds
+                or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+                unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+                > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+                unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+              )
+              unless etcd_monitor:db_file_ratio > 0.98
+              or
+              etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+            )
+
+        - alert: EtcdDatabaseFillingUp
+          expr: round(etcd_monitor:db_filling_seconds, 60)
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} will be full within a day.'
+            summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
-              At the growth rate of the last six hours, the data of {{ $labels.member }} in {{ $labels.cluster }} will
-              reach {{ $value | humanize1024 }}B within a day, more than its quota.
+              At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
+              reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl census --live=30s
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -960,13 +1052,24 @@ spec:
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
             , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
             < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+            or 0 * group by (cluster, endpoint, file, subject) (
+              ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+              and on (cluster) last_over_time(etcd_monitor:cluster_unseen[3m])
+              or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+              and on (cluster, endpoint)
+              label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+            )
+            unless on (cluster, endpoint, file) (
+              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+            )
           for: 10m
           labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
           annotations:
-            summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+            summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
             description: >-
               The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-              {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
+              {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
               TLS connections fail with an expired certificate.
             resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
             command: etcd-monitor diagnose
@@ -1183,21 +1286,32 @@ spec:
 
         # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
         # the allowed failure rate, the error budget is gone in two days; at 6 times,
-        # in five. The short window ends the alert soon after the problem does. The
-        # last condition skips clusters without enough history.
+        # in five. The short window ends the alert soon after the problem does.
+        #
+        # The page begins only with enough probes and history, and not during an outage whose
+        # page already says that requests fail. None of that ends it.
         - alert: EtcdLatencySLOBurn
           expr: >-
             etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
             and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
-            and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
-            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+            and on (cluster, op) (
+              sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+              and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+              unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+              or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
+            )
+            or 0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
+            unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
           for: 2m
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
             description: >-
+              {{ if $value -}}
               Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-              {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+              {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
+              {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
@@ -1275,26 +1389,36 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # This waits for five minutes, unless the whole cluster suffers. Then it fires a minute
-        # before EtcdLatencySLOBurn would page, and mutes that: one page, which names the cause.
+        # This waits for five minutes, unless the whole cluster suffers: then it names the cause
+        # before EtcdLatencySLOBurn pages. It does not begin while a defragmentation keeps the disk busy.
         - alert: EtcdWALFsyncSlow
           expr: >-
             etcd_monitor:wal_fsync_seconds:p99
             > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             and on (cluster, member) (
-              min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
-              > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              and etcd_monitor:wal_fsync_seconds:p99 offset 4m
-              > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+              (
+                min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
+                > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+                and etcd_monitor:wal_fsync_seconds:p99 offset 4m
+                > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+                or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+              )
+              unless on (cluster, member) etcd_monitor_member_defrag_inflight == 1
+              or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
             )
+            or 0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, member) last_over_time(etcd_monitor:member_unseen[5m])
+            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
+            <= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           for: 1m
           labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
             description: >-
+              {{ if $value -}}
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-              {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes.
+              {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
+              {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1497,20 +1621,29 @@ spec:
           expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
 
         # With hardly any traffic the ratio is noise, so this needs more than one
-        # request per second.
+        # request per second. It begins and ends like EtcdLatencySLOBurn.
         - alert: EtcdGRPCErrorBudgetBurn
           expr: >-
             etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
             and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
-            and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
-            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+            and on (cluster) (
+              etcd_monitor:grpc_requests:rate5m > 1
+              and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+              unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+              or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
+            )
+            or 0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+            and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+            unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
           for: 2m
           labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
           annotations:
             summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
             description: >-
+              {{ if $value -}}
               Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-              objective allows 0.1 %.
+              objective allows 0.1 %
+              {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
@@ -1797,9 +1930,56 @@ spec:
             )
             unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
+        # The exporters that were the last to monitor a cluster, and when they were last a target.
+        # One that is gone from service discovery may have died with its cluster, so it counts for
+        # a day. That does not apply if a new exporter of its job has taken over other clusters of
+        # it, which is how a change of the configuration looks in Kubernetes.
+        - record: etcd_monitor:exporter_missed
+          expr: >-
+            (
+              time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+              or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+              unless on (job, instance) (
+                etcd_monitor_build_info
+                or last_over_time(etcd_monitor:exporter_cluster[10m])
+                and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              )
+            )
+            unless on (cluster) etcd_monitor_cluster_up
+
+        # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
+        - record: etcd_monitor:cluster_unseen
+          expr: >-
+            group by (cluster) (
+              etcd_monitor:unobserved or etcd_monitor:exporter_missed
+              or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+            )
+            unless on (cluster) etcd_monitor_cluster_has_quorum == 1
+
+        # Members that are down, cut off or unreadable, and those of such clusters that a page names.
+        - record: etcd_monitor:member_unseen
+          expr: >-
+            group by (cluster, member) (
+              (etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1
+              or etcd_monitor_member_partition_suspected == 1
+              or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+              or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
+              and on (cluster) etcd_monitor:cluster_unseen
+            )
+
+        # Exporters whose clusters have kept labels that the target lacks, once for each set of
+        # them. Alerts about an exporter take their labels from here, to reach the same people.
+        - record: etcd_monitor:exporter_audience
+          expr: >-
+            group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+            and on (job, instance) (
+              group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+              unless group by (job, instance) (last_over_time(etcd_monitor_build_info[3m]))
+            )
+
         # One alert for each cluster of each exporter that does not respond. It fires with
         # the first failed scrape, stays for a while after the last, and is never sent to
-        # anyone. It only mutes alerts about members that are scraped through the exporter,
+        # anyone. It only mutes warnings about members that are scraped through the exporter,
         # since those look down too.
         - alert: EtcdMonitorDown
           expr: >-
@@ -1822,30 +2002,30 @@ spec:
             group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
             unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
 
-        # Covers any target that has exported etcd_monitor_build_info within the last
-        # day, or monitored a cluster before, whatever its job is called.
-        # max by (job, instance) gives one alert per
-        # exporter, not one per series. If no such target is left at all, absent()
-        # takes over.
+        # One alert for each exporter, however many clusters it has. The second part is for one
+        # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
+        # exporter has paged for what it finds when it is back. The alert has no cluster: in its
+        # queries, that matcher marks where a site's kept labels are added.
         - alert: EtcdMonitorDown
           expr: >-
-            max by (job, instance) (
-              up == 0
-              and on (job, instance) (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
+            group by (job, instance) (etcd_monitor:exporter_missed)
+            or on (job, instance) group by (job, instance) (
+              up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+              unless on (job, instance) etcd_monitor:exporter_cluster
             )
-            unless on (job, instance) etcd_monitor:exporter_replaced
             or on () absent(etcd_monitor_build_info)
           for: 5m
+          keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
-            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             description: >-
               Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
               this exporter monitors could fail without an
-              alert{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}. Not monitored now:
+              alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Not monitored now:
               {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
               and others, {{ len . }} in total{{ end }}{{ end }}.
-            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with query "etcd_monitor:unobserved" | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             command: curl -sS $MONITOR/-/healthy
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
@@ -1882,7 +2062,9 @@ spec:
 
         # The old configuration stays in use until a restart, which then fails.
         - alert: EtcdMonitorConfigRejected
-          expr: min by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m])) == 0
+          expr: >-
+            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0
+            or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
           for: 5m
           labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
           annotations:
@@ -1929,6 +2111,29 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # If the quorum could be confirmed before, this is no mistake of the installation. An
+        # outage may be the reason, and nothing else would page for one.
+        - alert: EtcdMonitorScrapeErrors
+          expr: >-
+            group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+            and on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+            unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+            or group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
+            and on (cluster) etcd_monitor:cluster_unseen
+          for: 3m
+          keep_firing_for: 3m
+          labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
+          annotations:
+            summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
+            description: >-
+              etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
+              minutes{{ range printf "group by (reason) (etcd_monitor_cluster_quorum_unknown{cluster=%q} == 1)" $labels.cluster | query | sortByLabel "reason" }}
+              ({{ .Labels.reason }}){{ end }}. Clients may be unable to write, and EtcdQuorumLost would not fire.
+            resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+            command: etcd-monitor diagnose
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
         # Half of the alerts depend on the members' own metrics. Those of a member
         # that is down do not matter. Behind a load balancer a different member may
         # respond, which is not an error.
@@ -1964,10 +2169,28 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # A dead man's switch: it always fires. If it stops arriving, Prometheus,
+        # Alertmanager or the connection between them is broken.
+        - alert: EtcdMonitorWatchdog
+          expr: vector(1)
+          labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+          annotations:
+            summary: 'The alerting pipeline of etcd-monitor works.'
+            description: >-
+              This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
+              no longer delivers alerts.
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+            dashboard_url: /d/etcd-monitor-cluster
+
+    # What the exporter does besides monitoring.
+    - name: etcd-monitor-duties
+      rules:
         # History that outlives the exporter. The series are there only where it is
         # written to a database.
         - alert: EtcdMonitorStorageFailing
-          expr: min by (job, instance) (last_over_time(etcd_monitor_storage_up[3m])) == 0
+          expr: >-
+            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
+            or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
           for: 10m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
@@ -1982,12 +2205,14 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster
 
         - alert: EtcdMonitorStorageDropping
-          expr: sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+          expr: >-
+            0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0
+            or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
           labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
             description: >-
-              etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ $value | humanize }} rows of history in
+              etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
               the last 15 minutes: its database takes them too slowly, or not at all.
             resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
             command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
@@ -1996,14 +2221,17 @@ spec:
 
         # 512 MiB last for a day or more, even with a hundred clusters.
         - alert: EtcdMonitorStorageNearlyFull
-          expr: min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+          expr: >-
+            0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912
+            or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
           for: 10m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
           annotations:
             summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
             description: >-
-              Only {{ $value | humanize1024 }}B are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
+              {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free
+              where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
               its history. Once the disk is full, no more history is stored.
             resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
             command: df -h /var/lib/etcd-monitor
@@ -2056,19 +2284,6 @@ spec:
             command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-        # A dead man's switch: it always fires. If it stops arriving, Prometheus,
-        # Alertmanager or the connection between them is broken.
-        - alert: EtcdMonitorWatchdog
-          expr: vector(1)
-          labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-          annotations:
-            summary: 'The alerting pipeline of etcd-monitor works.'
-            description: >-
-              This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-              no longer delivers alerts.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-            dashboard_url: /d/etcd-monitor-cluster
 
     # Without its input, an alert is silent as if all were well.
     - name: etcd-monitor-input
@@ -2173,11 +2388,10 @@ spec:
     # What keeps the consequences of a fault from being reported too.
     - name: etcd-monitor-causes
       rules:
-        # Never sent. Alertmanager mutes consequences by the kind of their cause, and this
+        # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
         # alert has the kind of each other one, for longer: a consequence stays in a range of
         # five minutes, and may fire before a cause with a long `for`. Only the first twelve
-        # minutes of waiting count, or a cause that never fires could mute for ever. A page that
-        # is still waiting does not count: it would hold back another page.
+        # minutes of waiting count, or a cause that never fires could mute for ever.
         - alert: EtcdFaultKnown
           expr: >-
             group by (cluster, member, kind, alarm, fault_severity) (label_replace(

@@ -95,13 +95,17 @@ groups:
         expr: |-
           max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on («cluster:», job«keep:, LABEL») group_left etcd_apiserver:quota_bytes > 0.95
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», storage«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+            last_over_time(etcd_apiserver:db_size_bytes[1d])
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+            etcd_apiserver:db_size_bytes
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
           description: >-
-            The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. Act now. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+            {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. Act now. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
@@ -200,13 +204,17 @@ groups:
         expr: |-
           max by («cluster:»«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») label_replace(label_join(
+            last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:»«keep:, LABEL») label_replace(label_join(
+            etcd_apiserver:write_errors:ratio_rate5m
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing ({{ $value | humanizePercentage }}).'
+          summary: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
           description: >-
-            {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks.
+            {{ if $value -}} {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md

@@ -85,10 +85,13 @@ groups:
     rules:
       - alert: EtcdQuorumLost
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
+          (
+            max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            or max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+          ) unless on («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          ) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
+          ) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
@@ -103,7 +106,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterUnreachable
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0 or max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_up[5m])) == 0 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
@@ -118,13 +121,16 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterNoLongerObserved
         expr: |-
-          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h])) unless on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up)
+          (
+            group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
+            or on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h]))
+          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
         for: 10m
         labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer monitored.'
           description: >-
-            {{ $labels.«cluster:» }} was monitored within the last hour and is not any more. It was removed from the configuration, or its exporter is gone. No other alert can fire for this cluster.
+            {{ $labels.«cluster:» }} was monitored before and is not any more. It was removed from the configuration, or its exporter is gone. No other alert can fire for this cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was not monitored.'
           command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
@@ -177,7 +183,7 @@ groups:
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
         for: 1m
-        keep_firing_for: 6m
+        keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
           summary: 'A network partition has cost etcd cluster {{ $labels.«cluster:» }} its quorum: {{ $labels.member }} is cut off.'
@@ -210,7 +216,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSplitBrain
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -225,14 +231,14 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterIDMismatch
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1 or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_ids
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
         annotations:
-          summary: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belong to {{ $value | humanize }} different clusters.'
+          summary: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters.
+            {{ if $value -}} The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belonged to different clusters.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
@@ -425,7 +431,7 @@ groups:
     rules:
       - alert: EtcdAlarmActive
         expr: |-
-          max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1 or min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0 or group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
+          max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1 or min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0 or group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
@@ -439,7 +445,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDataInconsistent
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_hash_mismatch) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_hash_mismatch) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
         annotations:
@@ -461,7 +467,7 @@ groups:
           group by («cluster:»«keep:, LABEL») (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m)) unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_data_differs[5m]) == 1
       - alert: EtcdRevisionWentBack
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back) == 1 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:revision_fell[1h]))
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back) == 1 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:revision_fell[1h])) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
         annotations:
@@ -475,7 +481,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberDataDiffers
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs) == 1
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs) == 1 or group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"}) and on («cluster:», member«keep:, LABEL») etcd_monitor:member_unseen unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_data_differs
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
         annotations:
@@ -538,13 +544,16 @@ groups:
           etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
       - alert: EtcdDatabaseNearQuota
         expr: |-
-          etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"} or etcd_monitor:db_quota_ratio and on («cluster:», member«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="critical"} + 6 * 60 < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"} unless on («cluster:»«keep:, LABEL») (
+            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+            unless on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[3m]) unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_ratio <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now.
+            {{ if $value -}} The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -577,15 +586,53 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:db_file_ratio
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_size_bytes[5m])) / max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+      - record: etcd_monitor:db_data_ratio
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_in_use_bytes[5m])) / max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+      - record: etcd_monitor:db_file_burst_ratio
+        expr: |-
+          etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
+      - record: etcd_monitor:db_data_burst_ratio
+        expr: |-
+          etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
+      - record: etcd_monitor:db_overflow_ratio
+        expr: |-
+          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1 and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m]) and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h) and etcd_monitor:db_data_ratio > 0.3 unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h]) or 0 * etcd_monitor:db_data_ratio
+      - record: etcd_monitor:db_fast_fill_seconds
+        expr: |-
+          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60 and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m]) - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10 or 420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600 and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h]) - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio or 420 * (1 - etcd_monitor:db_data_ratio) / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m]) - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+      - record: etcd_monitor:db_filling_seconds
+        expr: |-
+          (
+            0 * (etcd_monitor:db_file_ratio >= 1)
+            or etcd_monitor:db_fast_fill_seconds
+            or 3900 * (1 - etcd_monitor:db_file_ratio)
+            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
+          ) and (
+            (
+              etcd_monitor:db_fast_fill_seconds
+              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+            )
+            unless etcd_monitor:db_file_ratio > 0.98
+            or
+            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+          )
       - alert: EtcdDatabaseFillingUp
         expr: |-
-          predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) > on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > 0.3 and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h) unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-        for: 30m
+          round(etcd_monitor:db_filling_seconds, 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} will be full within a day.'
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            At the growth rate of the last six hours, the data of {{ $labels.member }} in {{ $labels.«cluster:» }} will reach {{ $value | humanize1024 }}B within a day, more than its quota.
+            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl census --live=30s
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -641,13 +688,22 @@ groups:
         expr: |-
           min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"} or 0 * group by («cluster:», endpoint, file, subject«keep:, LABEL») (
+            ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[3m])
+            or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+            and on («cluster:», endpoint«keep:, LABEL»)
+            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          ) unless on («cluster:», endpoint, file«keep:, LABEL») (
+            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="certificate_critical_seconds"}
+          )
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}. TLS connections fail with an expired certificate.
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}. TLS connections fail with an expired certificate.
           resolved: 'A certificate of etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
@@ -811,13 +867,18 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLatencySLOBurn
         expr: |-
-          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») (
+            sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1
+            and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+            unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
+          ) or 0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[5m]) unless on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} is slow or fails for many requests ({{ $labels.op }}).'
           description: >-
-            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.«cluster:» }} were slow or failed.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
@@ -877,18 +938,22 @@ groups:
       - alert: EtcdWALFsyncSlow
         expr: |-
           etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} and on («cluster:», member«keep:, LABEL») (
-            min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
-            > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-            and etcd_monitor:wal_fsync_seconds:p99 offset 4m
-            > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-            or etcd_monitor:wal_fsync_seconds:p99 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
-          )
+            (
+              min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
+              > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              and etcd_monitor:wal_fsync_seconds:p99 offset 4m
+              > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              or etcd_monitor:wal_fsync_seconds:p99 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+            )
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_defrag_inflight == 1
+            or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
+          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[5m]) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99 <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
           summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes.
+            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1062,13 +1127,18 @@ groups:
           sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
-          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») (
+            etcd_monitor:grpc_requests:rate5m > 1
+            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+            unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
+          ) or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
           summary: 'Requests to etcd cluster {{ $labels.«cluster:» }} are failing: the error budget is burning fast.'
           description: >-
-            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 %.
+            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
@@ -1292,6 +1362,38 @@ groups:
             etcd_monitor:exporter_lost
             or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
           ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+      - record: etcd_monitor:exporter_missed
+        expr: |-
+          (
+            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+            unless on (job, instance) (
+              etcd_monitor_build_info
+              or last_over_time(etcd_monitor:exporter_cluster[10m])
+              and on («cluster:», job«keep:, LABEL») (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+            )
+          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+      - record: etcd_monitor:cluster_unseen
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (
+            etcd_monitor:unobserved or etcd_monitor:exporter_missed
+            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
+      - record: etcd_monitor:member_unseen
+        expr: |-
+          group by («cluster:», member«keep:, LABEL») (
+            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_up == 1
+            or etcd_monitor_member_partition_suspected == 1
+            or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
+            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+          )
+      - record: etcd_monitor:exporter_audience
+        expr: |-
+          group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) and on (job, instance) (
+            group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m]))
+            unless group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[3m]))
+          )
       - alert: EtcdMonitorDown
         expr: |-
           etcd_monitor:exporter_lost
@@ -1309,17 +1411,18 @@ groups:
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0) unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
       - alert: EtcdMonitorDown
         expr: |-
-          max by (job, instance«keep:, LABEL») (
-            up == 0
-            and on (job, instance) (last_over_time(etcd_monitor_build_info[1d]) or etcd_monitor:exporter_cluster)
-          ) unless on (job, instance) etcd_monitor:exporter_replaced or on () absent(etcd_monitor_build_info)
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed) or on (job, instance) group by (job, instance«keep:, LABEL») (
+            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            unless on (job, instance) etcd_monitor:exporter_cluster
+          ) or on () absent(etcd_monitor_build_info)
         for: 5m
+        keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}, so nothing monitors etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,«cluster:»!=%q«keep:,LABEL=%q»}" $labels.job $labels.instance $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "«cluster:»" }}, so nothing monitors etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           description: >-
-            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only this exporter monitors could fail without an alert{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}. Not monitored now: {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.«cluster:» }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and others, {{ len . }} in total{{ end }}{{ end }}.
-          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with query "etcd_monitor:unobserved" | sortByLabel "«cluster:»" }}, so nothing monitored etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only this exporter monitors could fail without an alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,«cluster:»!=%q«keep:,LABEL=%q»}" $labels.job $labels.instance $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "«cluster:»" }}. Not monitored now: {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.«cluster:» }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and others, {{ len . }} in total{{ end }}{{ end }}.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,«cluster:»!=%q«keep:,LABEL=%q»}" $labels.job $labels.instance $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "«cluster:»" }}, so nothing monitored etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           command: curl -sS $MONITOR/-/healthy
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
@@ -1354,7 +1457,7 @@ groups:
           status_url: /
       - alert: EtcdMonitorConfigRejected
         expr: |-
-          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_config_last_reload_successful[3m])) == 0
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0 or on (job, instance) group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
         for: 5m
         labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
         annotations:
@@ -1398,6 +1501,21 @@ groups:
           status_url: /
       - alert: EtcdMonitorScrapeErrors
         expr: |-
+          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1) and on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m]) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
+        annotations:
+          summary: 'It is no longer known whether etcd cluster {{ $labels.«cluster:» }} has a quorum.'
+          description: >-
+            etcd-monitor could confirm the quorum of {{ $labels.«cluster:» }} before, and has not been able to for minutes{{ range printf "group by (reason«keep:, LABEL») (etcd_monitor_cluster_quorum_unknown{«cluster:»=%q«keep:,LABEL=%q»} == 1)" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "reason" }} ({{ .Labels.reason }}){{ end }}. Clients may be unable to write, and EtcdQuorumLost would not fire.
+          resolved: 'It was unknown whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
+          command: etcd-monitor diagnose
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+      - alert: EtcdMonitorScrapeErrors
+        expr: |-
           max by («cluster:», member, reason«keep:, LABEL») (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_up[2m])) == 0
         for: 5m
         keep_firing_for: 3m
@@ -1425,9 +1543,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - alert: EtcdMonitorWatchdog
+        expr: |-
+          vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster
+          status_url: /
+  - name: etcd-monitor-duties
+    rules:
       - alert: EtcdMonitorStorageFailing
         expr: |-
-          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_up[3m])) == 0
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0 or on (job, instance) group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_up[3m]) == 0)
         for: 10m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
@@ -1442,12 +1573,12 @@ groups:
           status_url: /
       - alert: EtcdMonitorStorageDropping
         expr: |-
-          sum by (job, instance«keep:, LABEL») (max by (job, instance, kind«keep:, LABEL») (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+          0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0 or on (job, instance) sum by (job, instance«keep:, LABEL») (max by (job, instance, kind«keep:, LABEL») (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
         labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
           description: >-
-            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ $value | humanize }} rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
           command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
@@ -1455,14 +1586,14 @@ groups:
           status_url: /
       - alert: EtcdMonitorStorageNearlyFull
         expr: |-
-          min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+          0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912 or on (job, instance) min by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
         for: 10m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
         annotations:
           summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
           description: >-
-            Only {{ $value | humanize1024 }}B are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps its history. Once the disk is full, no more history is stored.
+            {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps its history. Once the disk is full, no more history is stored.
           resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
           command: df -h /var/lib/etcd-monitor
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
@@ -1510,17 +1641,6 @@ groups:
           command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
-      - alert: EtcdMonitorWatchdog
-        expr: |-
-          vector(1)
-        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-        annotations:
-          summary: 'The alerting pipeline of etcd-monitor works.'
-          description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager no longer delivers alerts.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-          dashboard_url: /d/etcd-monitor-cluster
           status_url: /
   - name: etcd-monitor-input
     rules:

@@ -40,13 +40,19 @@ groups:
               etcd_server_id«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
             , "was", "", "job"), "job", "", "«cluster:»", ".+")
           ) / 2)
+      - record: etcd_server:cluster_unseen
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») etcd_server:has_leader
       - alert: EtcdServerQuorumLost
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             max by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            or max by («cluster:», job, via«keep:, LABEL») (max_over_time(etcd_server:has_leader[5m])) == 0
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
             time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60 and etcd_server_has_leader«selector:{SELECTOR}»
             unless etcd_server_has_leader«selector:{SELECTOR}» == last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[5m] offset 2m)
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+            etcd_server:cluster_unseen
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 1m
         keep_firing_for: 3m
@@ -64,6 +70,7 @@ groups:
         expr: |-
           group by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_server:member[1h])
+            or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
             etcd_server:has_leader
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via«keep:, LABEL») (
@@ -74,6 +81,9 @@ groups:
             unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
               etcd_server:member
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          ) unless on («cluster:», via«keep:, LABEL») (
+            label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
+            unless on («cluster:», via«keep:, LABEL») ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
           )
         for: 2m
         keep_firing_for: 3m
@@ -81,7 +91,7 @@ groups:
         annotations:
           summary: 'No voting member of etcd cluster {{ $labels.«cluster:» }} can be scraped.'
           description: >-
-            Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last hour, or still has them as targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and the cluster is.
+            Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last day, or still has them as targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and the cluster is.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
@@ -156,14 +166,16 @@ groups:
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
             time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»
             unless etcd_server_is_leader«selector:{SELECTOR}» == last_over_time(etcd_server_is_leader«selector:{SELECTOR}»[5m] offset 2m)
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or 0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+            etcd_server:cluster_unseen
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 1m
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} has {{ $value | humanize }} leaders.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
-            {{ $value | humanize }} members of {{ $labels.«cluster:» }} have been leaders at the same time for more than a minute. If both accept writes, their data diverge.
+            {{ if $value -}} {{ $value | humanize }} members of {{ $labels.«cluster:» }} have been leaders at the same time for more than a minute. If both accept writes, their data diverge {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
@@ -294,13 +306,17 @@ groups:
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
             ) > «limit:wal_fsync_p99_seconds_critical=0.5»
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            etcd_disk_defrag_inflight«selector:{SELECTOR}» == 1
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
           summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes.
+            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -501,15 +517,22 @@ groups:
             etcd_server:grpc_errors:rate5m / on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m > 0.0144
             and on («cluster:», job, via«keep:, LABEL»)
             sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
-            and on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m > 1
-            and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) and on («cluster:», via«keep:, LABEL») (
+            label_replace(label_join(
+              etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
+          ) or 0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+            last_over_time(etcd_server:cluster_unseen[5m])
+            unless etcd_server:grpc_errors:rate5m / on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m <= 0.0144
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} is failing {{ $value | humanizePercentage }} of its requests.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
           description: >-
-            {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} are failing, and have been for long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour.
+            {{ if $value -}} {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} are failing, and have been for long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
@@ -639,34 +662,78 @@ groups:
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[3m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[3m]) > 0) > «limit:db_quota_ratio_critical=0.95»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+            etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
           description: >-
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now.
+            {{ if $value -}} The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:db_file_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:db_data_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:db_file_burst_ratio
+        expr: |-
+          etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+      - record: etcd_server:db_data_burst_ratio
+        expr: |-
+          etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+      - record: etcd_server:db_overflow_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0) > 1
+            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
+            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[10m] offset 3h)
+            unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) and etcd_server:db_data_ratio > 0.3 or 0 * etcd_server:db_data_ratio
+      - record: etcd_server:db_fast_fill_seconds
+        expr: |-
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m]) - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10 or 420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h]) - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio or 420 * (1 - etcd_server:db_data_ratio) / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m]) - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+      - record: etcd_server:db_filling_seconds
+        expr: |-
+          (
+            0 * (etcd_server:db_file_ratio >= 1)
+            or etcd_server:db_fast_fill_seconds
+            or 3900 * (1 - etcd_server:db_file_ratio)
+            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+          ) and (
+            (
+              etcd_server:db_fast_fill_seconds
+              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+            )
+            unless etcd_server:db_file_ratio > 0.98
+            or
+            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+          )
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
-          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 24 * 3600)
-            > (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 24 * 3600) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) / last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0.3
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[3m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
+          min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            round(etcd_server:db_filling_seconds, 60)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-        for: 30m
         labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} will be full within a day.'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            At the growth rate of the last six hours, the data of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} will reach {{ $value | humanize1024 }}B within a day, more than the quota.
+            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl census --live=30s
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -719,7 +786,9 @@ groups:
             unless on («cluster:», job, instance«keep:, LABEL»)
             max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») > etcd_server:puts_at_alarm
             unless on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») etcd_server:alarm_disarmed
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)")) unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)")) unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0 or group by («cluster:», via, server_id, alarm«keep:, LABEL») (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+            etcd_server:cluster_unseen
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
         annotations:
@@ -927,7 +996,9 @@ groups:
             and
             last_over_time(etcd_server:applied[3m]) >= on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
             last_over_time(etcd_server:peer_applied[3m] offset 3m)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+            etcd_server:revision
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 10m
         keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
