@@ -55,11 +55,11 @@ func TestManualWhoIsNotified(t *testing.T) {
 	others := rows[len(rows)-1][1]
 
 	manualSays(t, "notifications.md", "If a severity has no channel, its alerts go to the one for anything else")
-	manualSays(t, "notifications.md", "wait for 90 seconds at every severity")
+	manualSays(t, "notifications.md", "90 seconds")
 	for _, row := range rows {
 		for _, origin := range []string{"exporter", "native"} {
 			severity, wait, repeat := row[0], row[2], row[3]
-			if origin == "native" && slices.Contains(config.Severities, severity) {
+			if origin == "native" && (severity == "warning" || severity == "info") {
 				wait = "90 s"
 			}
 

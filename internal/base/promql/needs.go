@@ -56,10 +56,18 @@ func (s Supply) Or(other Supply) Supply {
 	if !s.Empty || !other.Empty {
 		return Supply{}
 	}
-	return s.and(other)
+	return s.merge(other)
 }
 
+// and blames no series if one part stays empty even with all of them, like a rule's own earlier result.
 func (s Supply) and(other Supply) Supply {
+	if s.Empty && len(s.Lacks) == 0 || other.Empty && len(other.Lacks) == 0 {
+		return Supply{Empty: true}
+	}
+	return s.merge(other)
+}
+
+func (s Supply) merge(other Supply) Supply {
 	lacks := slices.Concat(s.Lacks, other.Lacks)
 	slices.Sort(lacks)
 	return Supply{Empty: s.Empty || other.Empty, Lacks: slices.Compact(lacks)}

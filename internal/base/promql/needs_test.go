@@ -17,15 +17,15 @@ func mustParse(t *testing.T, query string) Query {
 func TestSupply(t *testing.T) {
 	t.Parallel()
 	onlyA := func(s Selector) Supply {
-		if s.Name == "a" {
-			return Supply{}
+		if s.Name == "a" || s.Name == "never" {
+			return Supply{Empty: s.Name == "never"}
 		}
 		return Supply{Empty: true, Lacks: []string{s.Name}}
 	}
 	for query, want := range map[string]string{
 		"a or x": "", "x or a": "", "x or y": "x y", "a and x": "x", "x / y > a": "x y", "a unless x": "", "x unless y": "x",
 		"absent(x)": "", "a and absent_over_time(x[5m])": "", "vector(1)": "", "a > scalar(x)": "x",
-		"sum(max_over_time((-rate(x[5m]))[1h:]))": "x", "(a or x) * (y or y)": "y",
+		"sum(max_over_time((-rate(x[5m]))[1h:]))": "x", "(a or x) * (y or y)": "y", "x or never and y": "x", "x or a and never": "x",
 	} {
 		if got := mustParse(t, query).Supply(onlyA); strings.Join(got.Lacks, " ") != want || got.Empty != (want != "") {
 			t.Errorf("%s: %+v, want %q", query, got, want)

@@ -262,6 +262,39 @@ func TestJudgeSeries(t *testing.T) {
 	})
 }
 
+// A page reads itself to stay open, and that branch cannot start it.
+func TestPagesThatStayOpenNeedTheirInput(t *testing.T) {
+	t.Parallel()
+	set := healthyFacts(t).sets[ofExporter]
+	for alert, input := range map[string]string{
+		"EtcdQuorumLost":        "etcd_monitor_cluster_has_quorum",
+		"EtcdAlarmActive":       "etcd_monitor_member_alarm_active",
+		"EtcdSplitBrain":        "etcd_monitor_cluster_split_brain",
+		"EtcdMemberDataDiffers": "etcd_monitor_member_data_differs",
+	} {
+		if got := set.disarmed(map[string]bool{input: true}, nil)[alert+" (critical)"]; !slices.Equal(got.Lacks, []string{input}) {
+			t.Errorf("without %s, %s lacks %v", input, alert, got.Lacks)
+		}
+	}
+
+	if readers := set.readers["etcd_monitor_cluster_split_brain"]; slices.Contains(readers, "EtcdMemberDataDiffers") {
+		t.Errorf("the input of one page counts for others: %v", readers)
+	}
+}
+
+func TestNoAlertNeedsAHelper(t *testing.T) {
+	t.Parallel()
+	for _, set := range healthyFacts(t).sets {
+		for _, r := range filter(set.rules, func(r *rule) bool { return !r.isHelper() }) {
+			for _, selector := range r.query.Selectors() {
+				if sources := set.sources(selector); len(sources) > 0 && len(filter(sources, (*rule).isHelper)) == len(sources) {
+					t.Errorf("%s reads %s, which is empty without helper alerts", r.title(), selector)
+				}
+			}
+		}
+	}
+}
+
 func TestJudgeNames(t *testing.T) {
 	prod, other := labels{"cluster": "prod", "site": "b"}, labels{"cluster": "other"}
 	judgeAll(t, []judgeCase{

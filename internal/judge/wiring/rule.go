@@ -140,6 +140,11 @@ func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
 	seen[r] = true
 
 	for _, selector := range r.query.Selectors() {
+		// A record reads alerts only to keep each of them open, which needs no input of the others.
+		if r.Record != "" && selector.Name == alerts {
+			continue
+		}
+
 		input := inputOf(selector)
 		s.readers[input] = unique(append(s.readers[input], alert))
 		for _, source := range s.sources(selector) {
