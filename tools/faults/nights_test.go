@@ -33,7 +33,7 @@ func TestNights(t *testing.T) {
 }
 
 func TestSoakNights(t *testing.T) {
-	suite.Soak(t, "takes a quarter of an hour")
+	suite.Soak(t, "takes half an hour")
 	drawNights(t, 1000)
 }
 

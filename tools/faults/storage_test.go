@@ -101,7 +101,9 @@ func storage() []*scenario {
 				etcdtest.OK(r, r.Put(r.ctx, 6000, 64<<10))
 			},
 			must: []string{"EtcdSlowWatchers/warning", "EtcdServerSlowWatchers/warning"},
-			may:  with(elected, "EtcdDatabaseFillingUp/warning", "EtcdSlowApplies/warning", "EtcdServerSlowApplies/warning", "EtcdBackendCommitSlow/warning", "EtcdServerBackendCommitSlow/warning", "EtcdWALFsyncSlow/warning", "EtcdServerWALFsyncSlow/warning"),
+			may: with(elected, "EtcdDatabaseFillingUp/warning", "EtcdServerDatabaseFillingUp/warning",
+				"EtcdSlowApplies/warning", "EtcdServerSlowApplies/warning", "EtcdBackendCommitSlow/warning",
+				"EtcdServerBackendCommitSlow/warning", "EtcdWALFsyncSlow/warning", "EtcdServerWALFsyncSlow/warning"),
 		},
 		{
 			name: "idle and loaded", fault: "nothing: 200 writes per second", cluster: three(),
