@@ -71,7 +71,7 @@ func takeAway(t *testing.T, set *ruleSet, alert []*rule, faults []fault) {
 			_, is := set.disarmed(absent, nil)[alert[0].title()]
 			return is
 		}
-		recorded := func(s inputSeries) bool { return isWritten(strings.Split(s.Series, "{")[0]) }
+		recorded := func(s inputSeries) bool { return strings.Contains(strings.Split(s.Series, "{")[0], ":") }
 		if disarmed("") && slices.ContainsFunc(f.Inputs, recorded) {
 			continue // The fault has a recorded series in place of its inputs.
 		}
