@@ -51,7 +51,7 @@ var flaws = []flaw{
 	},
 	{
 		"EtcdServerClusterUnreachable", "expr", `count by (cluster) (up == 0) == count by (cluster) (up)`,
-		"native_quorum.yml", "a cluster dropped by service discovery pages for an hour",
+		"native_quorum.yml", "a cluster dropped by service discovery pages after two minutes",
 	},
 	{
 		"EtcdClusterNoLongerObserved", "expr", `group by (cluster) (etcd_monitor_cluster_up == 0)`,

@@ -40,7 +40,6 @@ func TestNoPageIsMuted(t *testing.T) {
 // endsWithItsInput lists the pages that need not read their own state, and why.
 var endsWithItsInput = map[string]string{
 	"EtcdNetworkPartition":       "EtcdQuorumLost fires with it, and stays",
-	"EtcdMonitorDown":            "its input is the absence of an exporter",
 	"EtcdServerRevisionWentBack": "it reports an event for an hour, whatever is scraped",
 }
 

@@ -55,6 +55,8 @@ func TestRecordsInventNoCluster(t *testing.T) {
 		switch {
 		case slices.Contains(ofOneTarget, r.Record):
 			expected += expectation("12m", query, targets...)
+		case r.Record == "etcd_server:cluster_unseen": // It appears once the input has ended.
+			expected += expectation("20m", query, `job="bare"`, `cluster="named"`)
 		case r.Record != "" && r.Record != quota:
 			expected += expectation("12m", query, `job="bare"`, `cluster="named"`)
 		}

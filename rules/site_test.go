@@ -75,9 +75,84 @@ func TestKeptLabelsThatTheTargetLacks(t *testing.T) {
         expr: count by (alertname, severity, site, team) (ALERTS{alertname=~"EtcdQuorumLost|EtcdMonitorDown",alertstate="firing"})
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdQuorumLost",severity="critical",site="north",team="a"}'}
-          - {value: 1, labels: '{alertname="EtcdMonitorDown",severity="critical",site="north"}'}
+          - {value: 1, labels: '{alertname="EtcdMonitorDown",severity="critical",site="north",team="a"}'}
           - {value: 1, labels: '{alertname="EtcdMonitorDown",severity="none",site="north",team="a"}'}
 `)
+}
+
+// All series of a site vanish if its Prometheus stops writing to the central one.
+func TestVanishedExporterWithANamesake(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	testSite(t, rules.Exporter, promql.Site{Keep: []string{"site"}}, `
+    input_series:
+      - {series: 'etcd_monitor_build_info{site="north",`+scraped+`}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="main",site="north",`+scraped+`}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_build_info{site="south",`+scraped+`}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_up{cluster="main",site="south",`+scraped+`}', values: '1x20'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: count by (site) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{site="north"}'}]
+`)
+}
+
+func TestWarningsAboutAnExporterReachEachTeam(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	testSite(t, rules.Exporter, promql.Site{Keep: []string{"team"}}, `
+    input_series:
+      - {series: 'etcd_monitor_build_info{`+scraped+`}', values: '1x11'}
+      - {series: 'etcd_monitor_cluster_up{cluster="one",team="a",`+scraped+`}', values: '1x11'}
+      - {series: 'etcd_monitor_cluster_up{cluster="two",team="b",`+scraped+`}', values: '1x11'}
+      - {series: 'etcd_monitor_config_last_reload_successful{`+scraped+`}', values: '0x11'}
+      - {series: 'etcd_monitor_storage_up{`+scraped+`}', values: '0x11'}
+      - {series: 'etcd_monitor_storage_dropped_rows_total{kind="samples",`+scraped+`}', values: '0+5x11'}
+      - {series: 'etcd_monitor_storage_free_bytes{`+scraped+`}', values: '1000x11'}
+    promql_expr_test:
+      - eval_time: 11m
+        expr: count by (team) (ALERTS{alertname=~"EtcdMonitor(ConfigRejected|Storage.+)",alertstate="firing"})
+        exp_samples: [{value: 4, labels: '{team="a"}'}, {value: 4, labels: '{team="b"}'}]
+`)
+}
+
+// Exporter a is down and b has vanished. Each had a cluster of both teams.
+func TestPageAboutAnExporterNamesTheClustersOfItsTeam(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	const cluster = `
+      - {series: 'etcd_monitor_cluster_up{cluster="TEAM-HOST",team="TEAM",instance="HOST",job="j"}', values: '1x2 stale'}`
+	const page = `
+          - exp_labels: {team: TEAM, instance: HOST, job: j, severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
+            exp_annotations:
+              summary: etcd-monitor HOST is down, so nothing monitors etcd cluster TEAM-HOST.
+              description: >-
+                Prometheus cannot scrape etcd-monitor at HOST. Clusters that only this exporter monitors could fail
+                without an alert. Not monitored now: TEAM-HOST.
+              resolved: etcd-monitor HOST was down, so nothing monitored etcd cluster TEAM-HOST.
+              command: curl -sS $MONITOR/-/healthy
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+              dashboard_url: /d/etcd-monitor-cluster`
+	each := func(text string) string {
+		var all strings.Builder
+		for _, host := range []string{"a", "b"} {
+			for _, team := range []string{"red", "blue"} {
+				all.WriteString(strings.NewReplacer("HOST", host, "TEAM", team).Replace(text))
+			}
+		}
+		return all.String()
+	}
+
+	testRendered(t, rules.Exporter, rules.Options{Site: promql.Site{Keep: []string{"team"}}, NoHelpers: true}, `
+    input_series:
+      - {series: 'up{instance="a",job="j"}', values: '1x2 0x10'}
+      - {series: 'etcd_monitor_build_info{instance="a",job="j"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_build_info{instance="b",job="j"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_build_info{instance="c",job="j"}', values: '1x12'}`+each(cluster)+`
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: EtcdMonitorDown
+        exp_alerts:`+each(page)+"\n")
 }
 
 func TestSelectedTargetsAreEtcdWhateverTheirName(t *testing.T) {
@@ -97,8 +172,17 @@ func TestSelectedTargetsAreEtcdWhateverTheirName(t *testing.T) {
 // testSite runs one test of promtool, with a sample each minute, on a rule set that is rendered for a site.
 func testSite(t *testing.T, name string, site promql.Site, test string) {
 	t.Helper()
+	testRendered(t, name, rules.Options{Site: site}, test)
+}
+
+func testRendered(t *testing.T, name string, options rules.Options, test string) {
+	t.Helper()
+	text, err := rules.Render(name, options)
+	if err != nil {
+		t.Fatal(err)
+	}
 	file := filepath.Join(t.TempDir(), rules.FileName(name))
-	writeFile(t, file, renderFor(t, name, site))
+	writeFile(t, file, string(text))
 
 	head := "rule_files: [../" + rules.FileName(name) + "]\ntests:" + nextTest + " site\n    interval: 1m"
 	files := withRules(t, map[string][]rule{rules.FileName(name): rulesOf(t, file)}, "site.yml", head+test)

@@ -126,10 +126,12 @@ spec:
               , "was", "", "job"), "job", "", "cluster", ".+")
             ) / 2)
 
-        # Clusters of which no voting member can be scraped.
+        # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
+        # restart the keep_firing_for of a page whose fault is over.
         - record: etcd_server:cluster_unseen
           expr: >-
-            group by (cluster, job, via) (last_over_time(etcd_server:member[1h])) unless on (cluster, job, via) etcd_server:has_leader
+            group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
+            unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
 
         # An election takes seconds, `for` is a minute. One member without a leader,
         # or two of five, is not a lost quorum as long as another member has one. A lost

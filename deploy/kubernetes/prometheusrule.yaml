@@ -1933,26 +1933,39 @@ spec:
         # The exporters that were the last to monitor a cluster, and when they were last a target.
         # One that is gone from service discovery may have died with its cluster, so it counts for
         # a day. That does not apply if a new exporter of its job has taken over other clusters of
-        # it, which is how a change of the configuration looks in Kubernetes.
+        # it, which is how a change of the configuration looks in Kubernetes. If exporters in several
+        # sites have the same job and instance, that name is back only once all of them are.
         - record: etcd_monitor:exporter_missed
           expr: >-
             (
               time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
               or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
               unless on (job, instance) (
-                etcd_monitor_build_info
+                etcd_monitor_build_info unless on (job, instance) (
+                  group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+                  unless group by (job, instance) (etcd_monitor_build_info)
+                )
                 or last_over_time(etcd_monitor:exporter_cluster[10m])
                 and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+                unless on (cluster, job, instance) etcd_monitor_cluster_up
               )
             )
             unless on (cluster) etcd_monitor_cluster_up
 
         # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
+        # An exporter that never had a login does not count while members answer, or its pages would never end.
+        # Nor does one lost scrape, which would restart keep_firing_for.
         - record: etcd_monitor:cluster_unseen
           expr: >-
             group by (cluster) (
-              etcd_monitor:unobserved or etcd_monitor:exporter_missed
-              or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+              etcd_monitor:unobserved
+              or etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+              or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+              or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
+              or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
+                max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+                or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+              )
             )
             unless on (cluster) etcd_monitor_cluster_has_quorum == 1
 
@@ -2005,7 +2018,8 @@ spec:
         # One alert for each exporter, however many clusters it has. The second part is for one
         # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
         # exporter has paged for what it finds when it is back. The alert has no cluster: in its
-        # queries, that matcher marks where a site's kept labels are added.
+        # queries, that matcher marks where a site's kept labels are added. While no exporter is left
+        # at all, the page does not end.
         - alert: EtcdMonitorDown
           expr: >-
             group by (job, instance) (etcd_monitor:exporter_missed)
@@ -2013,6 +2027,8 @@ spec:
               up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
               unless on (job, instance) etcd_monitor:exporter_cluster
             )
+            or group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+            and on () absent(etcd_monitor_build_info)
             or on () absent(etcd_monitor_build_info)
           for: 5m
           keep_firing_for: 3m

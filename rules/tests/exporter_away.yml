@@ -4,7 +4,7 @@ group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-pa
 evaluation_interval: 4m
 
 tests:
-  - name: an exporter stays down for more than a day, while another one works
+  - name: an exporter that is down pages for more than a day, and one that has vanished for a day
     interval: 4m
     input_series:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x3 0x450'}
@@ -13,13 +13,18 @@ tests:
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x453'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x453'}
       - {series: 'etcd_monitor_cluster_up{cluster="other",instance="b:8080",job="etcd-monitor"}', values: '1x453'}
+      - {series: 'etcd_monitor_build_info{instance="c:8080",job="etcd-monitor",version="1.0.0"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="vanished",instance="c:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="vanished",instance="c:8080",job="etcd-monitor"}', values: '0x3 stale'}
     promql_expr_test:
-      - eval_time: 30h
+      - {eval_time: 24h, expr: 'count(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})', exp_samples: [{value: 2}]}
+      - {eval_time: 24h, expr: 'count(ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - eval_time: 25h
         expr: ALERTS{alertstate="firing",severity="critical"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorDown",alertstate="firing",instance="a:8080",job="etcd-monitor",severity="critical",origin="exporter",kind="monitor_down",type="monitoring"}'}
 
-  - name: a page stays for an hour if the target of its exporter vanishes, and ends if the cluster is removed
+  - name: a page stays if the target of its exporter vanishes, and ends if the cluster is removed
     interval: 4m
     input_series:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
@@ -34,7 +39,6 @@ tests:
       - eval_time: 12m
         expr: count(ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
         exp_samples: [{value: 2}]
-      - eval_time: 68m
+      - eval_time: 92m
         expr: count by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
         exp_samples: [{value: 1, labels: '{cluster="vanished"}'}]
-      - {eval_time: 92m, expr: 'ALERTS{alertname="EtcdQuorumLost"}', exp_samples: []}

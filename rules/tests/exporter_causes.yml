@@ -28,7 +28,7 @@ tests:
       - {eval_time: 5m, expr: 'ALERTS{alertname="EtcdFaultKnown",cluster="foreign"}', exp_samples: []}
 
   # In "slowly" the alerts on the size were sent before the alarm, in "suddenly" they never were.
-  - name: alerts that the alarm has muted outlast it, so that their resolution is sent
+  - name: warnings that the alarm has muted outlast it, so that their resolution is sent
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="slowly"}', values: '1x40'}
@@ -40,9 +40,12 @@ tests:
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="suddenly",member="m1"}', values: '100x40'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="suddenly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
     promql_expr_test:
+      - eval_time: 29m
+        expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseNearQuota",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="slowly"}'}]
       - eval_time: 34m
-        expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing"})
-        exp_samples: [{value: 2, labels: '{cluster="slowly"}'}]
+        expr: count by (cluster, severity) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="slowly",severity="warning"}'}]
       - {eval_time: 37m, expr: 'ALERTS{alertname="EtcdDatabaseNearQuota"}', exp_samples: []}
 
   - name: a slow disk that makes the cluster slow pages before its consequence does

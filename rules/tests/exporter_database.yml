@@ -14,8 +14,8 @@ tests:
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m2",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '1 stale'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m2",alarm="NOSPACE",instance="b:8080",job="etcd-monitor"}', values: '1 0x4 stale'}
     promql_expr_test:
-      - {eval_time: 60m, expr: 'count by (member) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m1"}'}]}
-      - {eval_time: 75m, expr: 'ALERTS{alertname="EtcdAlarmActive"}', exp_samples: []}
+      - {eval_time: 95m, expr: 'count by (member) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m1"}'}]}
+      - {eval_time: 103m, expr: 'ALERTS{alertname="EtcdAlarmActive"}', exp_samples: []}
 
   - name: an alarm pages immediately
     interval: 30s

@@ -113,7 +113,7 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_hash_mismatch{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 0x60'}
-      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 0x60'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '0x9 1x9 stale _x98 0x60'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m2",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x98 0x60'}
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '99x19 stale _x98 10x60'}
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100x19 stale _x98 100x60'}
@@ -152,8 +152,7 @@ tests:
             exp_annotations:
               summary: The database of m1 in etcd cluster prod has almost reached its quota.
               description: >-
-                The database of m1 in prod has used 99% of its quota. At 100 % etcd raises the alarm NOSPACE and rejects
-                writes. Act now.
+                m1 cannot be measured now. The alert stays until a repair is seen.
               resolved: The database of member m1 of etcd cluster prod had almost reached its quota.
               command: etcd-monitor diagnose
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -303,7 +302,7 @@ tests:
       - eval_time: 15m
         expr: ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}
         exp_samples:
-          - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical",origin="exporter",kind="monitor_down",type="monitoring"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorDown",alertstate="firing",instance="a:8080",job="etcd-monitor",severity="critical",origin="exporter",kind="monitor_down",type="monitoring"}'}
     alert_rule_test:
       - alertname: EtcdMonitorDown
         eval_time: 10m

@@ -23,8 +23,8 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdNetworkPartition",alertstate="firing",cluster="prod",member="m2",severity="critical",origin="exporter",kind="network_partition",type="network_partition"}'}
       - {eval_time: 8m45s, expr: 'count by (severity) (ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"})', exp_samples: [{value: 1, labels: '{severity="critical"}'}, {value: 1, labels: '{severity="warning"}'}]}
       - {eval_time: 9m, expr: 'count by (severity) (ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"})', exp_samples: [{value: 1, labels: '{severity="critical"}'}]}
-      - {eval_time: 11m45s, expr: 'count by (severity) (ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"})', exp_samples: [{value: 1, labels: '{severity="critical"}'}]}
-      - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 10m45s, expr: 'count by (severity) (ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"})', exp_samples: [{value: 1, labels: '{severity="critical"}'}]}
+      - {eval_time: 11m, expr: 'ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdNetworkPartition
         eval_time: 2m

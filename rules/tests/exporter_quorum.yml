@@ -70,6 +70,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x19 1x40'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x19 1x40'}
       - {series: 'etcd_monitor_cluster_up{cluster="seen by one",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
       - {series: 'etcd_monitor_cluster_up{cluster="seen by one",instance="b:8080",job="etcd-monitor"}', values: '1x60'}
     promql_expr_test:

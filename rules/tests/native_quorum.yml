@@ -187,7 +187,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster east can be scraped.
               description: >-
-                Prometheus scraped voting members of east within the last hour, or still has them as targets, but none
+                Prometheus scraped voting members of east within the last day, or still has them as targets, but none
                 of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
                 is.
               resolved: etcd cluster east was unreachable.
@@ -198,7 +198,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster prod can be scraped.
               description: >-
-                Prometheus scraped voting members of prod within the last hour, or still has them as targets, but none
+                Prometheus scraped voting members of prod within the last day, or still has them as targets, but none
                 of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
                 is.
               resolved: etcd cluster prod was unreachable.
@@ -206,7 +206,7 @@ tests:
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
-  - name: a cluster dropped by service discovery pages for an hour
+  - name: a cluster dropped by service discovery pages after two minutes
     interval: 30s
     input_series:
       - {series: 'etcd_server_id{cluster="c",instance="1",job="etcd",server_id="1"}', values: '1x3 stale'}
@@ -215,8 +215,6 @@ tests:
     promql_expr_test:
       - {eval_time: 3m30s, expr: 'ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}', exp_samples: []}
       - {eval_time: 4m, expr: 'count(ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"})', exp_samples: [{value: 1}]}
-      - {eval_time: 1h4m, expr: 'count(ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"})', exp_samples: [{value: 1}]}
-      - {eval_time: 1h4m30s, expr: 'ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}', exp_samples: []}
 
   - name: a lost quorum keeps paging when the last members crash
     interval: 30s
@@ -230,7 +228,7 @@ tests:
       - {eval_time: 4m0s, expr: 'count(ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
       - {eval_time: 5m30s, expr: 'count(ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
       - {eval_time: 6m, expr: 'count(ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 2}]}
-      - {eval_time: 8m, expr: 'count by (alertname) (ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 1, labels: '{alertname="EtcdServerClusterUnreachable"}'}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 2}]}
 
   - name: a learner alone does not make a cluster reachable
     interval: 30s
@@ -353,7 +351,9 @@ tests:
     interval: 30s
     input_series:
       - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",server_id="aa"}', values: '1x60'}
+      - {series: 'etcd_server_has_leader{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '1x60'}
       - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",server_id="aa"}', values: '1x60'}
+      - {series: 'etcd_server_has_leader{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy"}', values: '1x60'}
       - {series: 'etcd_server_is_leader{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '1x60'}
       - {series: 'etcd_server_is_leader{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy"}', values: '1x60'}
       - {series: 'etcd_server_id{cluster="prod",endpoint="metrics",instance="prod/m2",job="etcd",member="m2",pod="etcd-2",replica="a",via="proxy",server_id="bb"}', values: '1x60'}
@@ -363,6 +363,7 @@ tests:
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb"}', values: '0+1x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb"}', values: '0+1x60'}
       - {series: 'etcd_server_id{instance="10.0.0.1:2379",job="east",server_id="aa"}', values: '1x60'}
+      - {series: 'etcd_server_has_leader{instance="10.0.0.1:2379",job="east"}', values: '1x60'}
       - {series: 'etcd_server_is_leader{instance="10.0.0.1:2379",job="east"}', values: '1x60'}
       - {series: 'etcd_server_id{instance="10.0.0.2:2379",job="east",server_id="bb"}', values: '1x60'}
       - {series: 'etcd_server_is_leader{instance="10.0.0.2:2379",job="east"}', values: '0x3 1x11 0x40'}

@@ -1368,16 +1368,26 @@ groups:
             time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
             or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
             unless on (job, instance) (
-              etcd_monitor_build_info
+              etcd_monitor_build_info unless on (job, instance) (
+                group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
+                unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info)
+              )
               or last_over_time(etcd_monitor:exporter_cluster[10m])
               and on («cluster:», job«keep:, LABEL») (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
             )
           ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
       - record: etcd_monitor:cluster_unseen
         expr: |-
           group by («cluster:»«keep:, LABEL») (
-            etcd_monitor:unobserved or etcd_monitor:exporter_missed
-            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+            etcd_monitor:unobserved
+            or etcd_monitor:exporter_missed unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
+            or etcd_monitor_cluster_quorum_unknown == 1 and on («cluster:»«keep:, LABEL») (
+              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+            )
           ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
       - record: etcd_monitor:member_unseen
         expr: |-
@@ -1414,7 +1424,7 @@ groups:
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed) or on (job, instance) group by (job, instance«keep:, LABEL») (
             up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
             unless on (job, instance) etcd_monitor:exporter_cluster
-          ) or on () absent(etcd_monitor_build_info)
+          ) or group by (job, instance«keep:, LABEL») (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}) and on () absent(etcd_monitor_build_info) or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}

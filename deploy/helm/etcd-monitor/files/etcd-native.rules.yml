@@ -42,7 +42,7 @@ groups:
           ) / 2)
       - record: etcd_server:cluster_unseen
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») etcd_server:has_leader
+          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
       - alert: EtcdServerQuorumLost
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(

@@ -1,0 +1,140 @@
+# Pages stay while their subject cannot be measured, and end when the repair is seen.
+# count_over_time shows that a page fired in every evaluation.
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes]
+evaluation_interval: 1m
+
+tests:
+  - name: a quorum that is no longer known pages, but not if the exporter never had a login
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale _x11 1x5'}
+      - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '_x3 1x11 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="new",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="new",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+    promql_expr_test:
+      - {eval_time: 8m, expr: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}', exp_samples: []}
+      - eval_time: 11m
+        expr: ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",cluster="prod",severity="critical",origin="exporter",kind="quorum_unknown",type="monitoring"}'}
+      - {eval_time: 19m, expr: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: pages end with the outage if the exporter never had a login
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x2 0x3 1x9'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x2 stale'}
+      - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '_x7 1x9'}
+    promql_expr_test:
+      - eval_time: 7m
+        expr: count(count_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable",alertstate="firing",severity="critical"}[2m30s]) == 3)
+        exp_samples: [{value: 2}]
+      - {eval_time: 16m, expr: 'ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: pages about the data outlast the exporter
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x3 0x33 1x32'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x33 1x32'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x33 1x32'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x33 1x32'}
+      - {series: 'etcd_monitor_cluster_ids{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '2x3 stale _x33 1x32'}
+      - {series: 'etcd_monitor_cluster_hash_mismatch{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x33 0x32'}
+      - {series: 'etcd_monitor_cluster_revision_went_back{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x33 0x32'}
+    promql_expr_test:
+      - eval_time: 37m
+        expr: count(count_over_time(ALERTS{alertname=~"EtcdClusterIDMismatch|EtcdDataInconsistent|EtcdRevisionWentBack",alertstate="firing",severity="critical"}[35m30s]) == 36)
+        exp_samples: [{value: 3}]
+      - {eval_time: 45m, expr: 'ALERTS{alertname=~"EtcdClusterIDMismatch|EtcdRevisionWentBack",alertstate="firing",severity="critical"}', exp_samples: []}
+      - {eval_time: 70m, expr: 'ALERTS{alertname="EtcdDataInconsistent",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: the burn pages outlast the exporter
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x35 0x9 1x5'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
+      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m0",method="Put",service="etcdserverpb.KV",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+600x35 stale _x9 0+600x5'}
+      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m0",method="Put",service="etcdserverpb.KV",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0+600x35 stale _x9 0x5'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m0",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+60x35 stale _x9 0x5'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m0",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x35 stale _x9 0+60x5'}
+    promql_expr_test:
+      - eval_time: 46m
+        expr: count(count_over_time(ALERTS{alertname=~"EtcdLatencySLOBurn|EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}[12m30s]) == 13)
+        exp_samples: [{value: 2}]
+      - {eval_time: 48m, expr: 'ALERTS{alertname=~"EtcdLatencySLOBurn|EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: a disk page stays while its member is dead, and ends when that is removed
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x23'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x23'}
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x7 0x8 stale'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0x7 stale'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x7 stale'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x7 stale'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0+600x7 stale'}
+    promql_expr_test:
+      - eval_time: 16m
+        expr: count(count_over_time(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}[9m30s]) == 10)
+        exp_samples: [{value: 1}]
+      - {eval_time: 23m, expr: 'ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: a defragmentation keeps a disk page from beginning, but does not end one
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
+      - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x7 1x4'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: count by (member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+        exp_samples:
+          - {value: 1, labels: '{member="m1"}'}
+
+  - name: the page for the only exporter has no gap a day after it has vanished
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor:exporter_missed{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '-86000'}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: count(count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[9m30s]) == 10)
+        exp_samples: [{value: 1}]
+
+  - name: a lost scrape after the repair does not prolong a page
+    interval: 20s
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x8 0x0 1x8'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x8 stale _x0 1x8'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x8 stale _x0 1x8'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x8 stale _x0 1x8'}
+      - {series: 'etcd_monitor_cluster_revision_went_back{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1 0x7 stale 0x8'}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: count(ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1}]
+      - {eval_time: 7m, expr: 'ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing",severity="critical"}', exp_samples: []}
+
+  - name: a pod that is replaced by one with fewer clusters pages nobody
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x2 0 stale'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
+    promql_expr_test:
+      - {eval_time: 22m, expr: 'count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[1h])', exp_samples: []}
