@@ -356,7 +356,7 @@ groups:
         expr: >-
           max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
           or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
+          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -374,8 +374,7 @@ groups:
         expr: >-
           max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
           or 0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_ids
+          and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster) etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
@@ -385,7 +384,7 @@ groups:
             {{ if $value -}}
             The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
             Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
@@ -1383,7 +1382,8 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # This waits for five minutes, unless the whole cluster suffers: then it names the cause
-      # before EtcdLatencySLOBurn pages. It does not begin while a defragmentation keeps the disk busy.
+      # before EtcdLatencySLOBurn pages. It does not begin for the syncs of a defragmentation.
+      # It stays if the disk gets so slow that too few syncs end for a percentile.
       - alert: EtcdWALFsyncSlow
         expr: >-
           etcd_monitor:wal_fsync_seconds:p99
@@ -1396,11 +1396,16 @@ groups:
               > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
               or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
             )
-            unless on (cluster, member) etcd_monitor_member_defrag_inflight == 1
+            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
             or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
           )
           or 0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
-          and on (cluster, member) last_over_time(etcd_monitor:member_unseen[5m])
+          and on (cluster, member) (
+            last_over_time(etcd_monitor:member_unseen[5m])
+            or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+          )
           unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
           <= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
         for: 1m
@@ -1925,9 +1930,10 @@ groups:
 
       # The exporters that were the last to monitor a cluster, and when they were last a target.
       # One that is gone from service discovery may have died with its cluster, so it counts for
-      # a day. That does not apply if a new exporter of its job has taken over other clusters of
-      # it, which is how a change of the configuration looks in Kubernetes. If exporters in several
-      # sites have the same job and instance, that name is back only once all of them are.
+      # a day. That does not apply if a new exporter of its job has taken over one of its clusters,
+      # under any name. That is how a change of the configuration looks in Kubernetes. If
+      # exporters in several sites have the same job and instance, that name is back only once
+      # all of them are.
       - record: etcd_monitor:exporter_missed
         expr: >-
           (
@@ -1941,6 +1947,9 @@ groups:
               or last_over_time(etcd_monitor:exporter_cluster[10m])
               and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
               unless on (cluster, job, instance) etcd_monitor_cluster_up
+              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
+                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+              )
             )
           )
           unless on (cluster) etcd_monitor_cluster_up
@@ -2129,6 +2138,7 @@ groups:
           unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
           or group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
           and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
         for: 3m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}

@@ -302,7 +302,7 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
-              etcd_server:cluster_unseen
+              etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 1m
           keep_firing_for: 3m
@@ -469,8 +469,9 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # This does not begin while a defragmentation keeps the disk busy. A member that was away
-        # has to work for a while before its syncs can be judged again.
+        # This does not begin for a few syncs, or for those of a defragmentation. A member that was
+        # away has to work for a while before it can be judged again. The last part is for a disk
+        # that gets so slow that too few syncs end for a percentile.
         - alert: EtcdServerWALFsyncSlow
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -481,13 +482,25 @@ spec:
               unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via, instance, pod, member) (label_replace(label_join(
-              etcd_disk_defrag_inflight == 1
+              max_over_time(etcd_disk_defrag_inflight[6m]) == 1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
             or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            and on (cluster, via) (
+              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            )
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
               min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, via, instance, pod, member) label_replace(label_join(
+              (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+              and (
+                max_over_time(etcd_server_proposals_pending[5m]) > 0
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
+              )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 5m
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -941,13 +954,18 @@ spec:
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
+        # If a member gets a new address, it stays until the alert for that one fires.
         - alert: EtcdServerDatabaseNearQuota
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            and on (cluster, via) (
+              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+              or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+            )
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
               etcd_mvcc_db_total_size_in_bytes
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -1377,7 +1395,10 @@ spec:
               last_over_time(etcd_server:peer_applied[3m] offset 3m)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
-            and on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m])
+            and on (cluster, via) (
+              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            )
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
               etcd_server:revision
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")

@@ -138,3 +138,65 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
     promql_expr_test:
       - {eval_time: 22m, expr: 'count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[1h])', exp_samples: []}
+
+  - name: a disk page stays while fewer and fewer syncs end, and then none
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '10000x22 10600+600x3'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_monitor_member_proposals_pending{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0x15 3x6 0x3'}
+    promql_expr_test:
+      - eval_time: 22m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}[14m30s]))
+        exp_samples: [{value: 15}]
+      - eval_time: 25m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}[30s]))
+        exp_samples: []
+
+  - name: the slow syncs of a defragmentation do not page after it
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+600x2 1200x2 1800+600x8'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x14'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x14'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0+600x14'}
+      - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0x2 1x2 0x8'}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}[14m30s]))
+        exp_samples: []
+
+  - name: the page for a split brain stays while one side does not respond
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x16'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x16'}
+      - {series: 'etcd_monitor_cluster_split_brain{cluster="prod",reason="leaders",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x12'}
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x6 1x5'}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdSplitBrain",alertstate="firing",severity="critical"}[8m30s]))
+        exp_samples: [{value: 9}]
+      - eval_time: 16m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdSplitBrain",alertstate="firing",severity="critical"}[30s]))
+        exp_samples: []
+
+  - name: a pod that is replaced by one with a new name for its cluster pages nobody
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="default",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="default",member="m0",cluster_id="c1",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x3 1x17'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x3 1x17'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x3 1x17'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m0",cluster_id="c1",instance="b:8080",job="etcd-monitor"}', values: '_x3 1x17'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[20m30s]))
+        exp_samples: []

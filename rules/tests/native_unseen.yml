@@ -94,3 +94,47 @@ tests:
         expr: count by (instance) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
         exp_samples:
           - {value: 1, labels: '{instance="b:2379"}'}
+
+  - name: a disk page stays while fewer and fewer syncs end, and then none
+    interval: 1m
+    input_series:
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="0.256"}', values: '10000x22 10600+600x3'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="2.048"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="+Inf"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",instance="a:2379",job="etcd"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
+      - {series: 'etcd_server_proposals_pending{cluster="prod",instance="a:2379",job="etcd"}', values: '0x15 3x6 0x3'}
+    promql_expr_test:
+      - eval_time: 22m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}[14m30s]))
+        exp_samples: [{value: 15}]
+      - eval_time: 25m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}[30s]))
+        exp_samples: []
+
+  - name: the slow syncs of a defragmentation do not page after it
+    interval: 1m
+    input_series:
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="0.256"}', values: '0+600x2 1200x2 1800+600x8'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="2.048"}', values: '0+600x14'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:2379",job="etcd",le="+Inf"}', values: '0+600x14'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",instance="a:2379",job="etcd"}', values: '0+600x14'}
+      - {series: 'etcd_disk_defrag_inflight{cluster="prod",instance="a:2379",job="etcd"}', values: '0x2 1x2 0x8'}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}[14m30s]))
+        exp_samples: []
+
+  - name: the page for the quota stays until it fires for the new address of its member
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="a:2379",job="etcd"}', values: '97x6 stale'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="a:2379",job="etcd"}', values: '100x6 stale'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="b:2379",job="etcd"}', values: '_x7 97x9'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="b:2379",job="etcd"}', values: '_x7 100x9'}
+    promql_expr_test:
+      - eval_time: 11m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}[5m30s]))
+        exp_samples: [{value: 6}]
+      - eval_time: 15m
+        expr: sum(count_over_time(ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}[30s]))
+        exp_samples: [{value: 1}]

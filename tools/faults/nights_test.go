@@ -125,10 +125,12 @@ func (n night) checkOutagesPage(t *testing.T, p pager, cluster string) {
 	var began, changed time.Duration
 	for m := (moment{night: &n, cluster: cluster}); m.at < n.lastRepair(); m.at += scrapeEvery {
 		now, dismissed := m.situation(), p.dismissed(cluster, m.at)
+		// A silence since the last scrape was meant for the situation of that scrape.
+		excused := slices.ContainsFunc(dismissed, now.statedBy) || slices.ContainsFunc(dismissed, last.statedBy)
 		if now != last {
 			last, changed = now, m.at
 		}
-		if m.writable() || slices.ContainsFunc(dismissed, now.statedBy) {
+		if m.writable() || excused {
 			began = m.at
 			continue
 		}

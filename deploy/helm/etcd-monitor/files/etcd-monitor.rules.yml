@@ -216,7 +216,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSplitBrain
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -231,14 +231,14 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterIDMismatch
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1 or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_ids
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1 or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
         annotations:
           summary: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            {{ if $value -}} The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters {{- else }}Not all endpoints of {{ $labels.«cluster:» }} can be checked now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belonged to different clusters.'
           command: etcd-monitor diagnose
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
@@ -945,9 +945,14 @@ groups:
               > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
               or etcd_monitor:wal_fsync_seconds:p99 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
             )
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_defrag_inflight == 1
+            unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
             or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
-          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[5m]) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99 <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») (
+            last_over_time(etcd_monitor:member_unseen[5m])
+            or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+          ) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99 <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
@@ -1375,6 +1380,9 @@ groups:
               or last_over_time(etcd_monitor:exporter_cluster[10m])
               and on («cluster:», job«keep:, LABEL») (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
               unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
+              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
+                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+              )
             )
           ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
       - record: etcd_monitor:cluster_unseen
@@ -1511,7 +1519,7 @@ groups:
           status_url: /
       - alert: EtcdMonitorScrapeErrors
         expr: |-
-          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1) and on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m]) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1) and on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m]) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
         for: 3m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}

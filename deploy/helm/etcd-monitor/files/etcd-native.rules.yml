@@ -167,7 +167,7 @@ groups:
             time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»
             unless etcd_server_is_leader«selector:{SELECTOR}» == last_over_time(etcd_server_is_leader«selector:{SELECTOR}»[5m] offset 2m)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or 0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:cluster_unseen
+            etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 1m
         keep_firing_for: 3m
@@ -307,9 +307,19 @@ groups:
             ) > «limit:wal_fsync_p99_seconds_critical=0.5»
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            etcd_disk_defrag_inflight«selector:{SELECTOR}» == 1
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+            max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
             min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+            (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+            and (
+              max_over_time(etcd_server_proposals_pending«selector:{SELECTOR}»[5m]) > 0
+              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m])) > 1
+              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m])) > 1
+            )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -662,7 +672,11 @@ groups:
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[3m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[3m]) > 0) > «limit:db_quota_ratio_critical=0.95»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
             etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 5m
@@ -996,7 +1010,10 @@ groups:
             and
             last_over_time(etcd_server:applied[3m]) >= on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
             last_over_time(etcd_server:peer_applied[3m] offset 3m)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"member_down|network_partition|quorum_lost|cluster_unreachable",severity!="none"}[5m]) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
             etcd_server:revision
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         for: 10m
