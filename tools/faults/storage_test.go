@@ -22,9 +22,10 @@ func storage() []*scenario {
 			repair:   freeSpace,
 			inject:   func(r *rig) { etcdtest.OK(r, r.RaiseNoSpace(r.ctx)) },
 			remedies: []string{"nospace"},
-			must:     []string{"EtcdAlarmActive/critical", "EtcdDatabaseNearQuota/critical", "EtcdServerDatabaseNearQuota/critical", "EtcdServerAlarmActive/critical"},
+			must:     []string{"EtcdAlarmActive/critical", "EtcdServerDatabaseNearQuota/critical", "EtcdServerAlarmActive/critical"},
 			may: []string{
 				"EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseNearQuota/warning", "EtcdDatabaseFillingUp/warning", "EtcdServerDatabaseFillingUp/warning",
+				"EtcdDatabaseNearQuota/critical", // only if it comes before the alarm
 				"EtcdGRPCErrorBudgetBurn/warning", "EtcdGRPCErrorBudgetBurn/critical",
 				"EtcdSlowApplies/warning", "EtcdServerSlowApplies/warning", // it is filled in one go
 			},
