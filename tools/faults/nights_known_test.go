@@ -8,8 +8,8 @@ import (
 )
 
 // inNorth is a fault from one minute to another.
-func inNorth(from, to time.Duration, what trouble, hit ...int) fault {
-	return fault{trouble: what, owner: "north", hit: hit, from: from * time.Minute, to: to * time.Minute}
+func inNorth(from, to int, what trouble, hit ...int) fault {
+	return fault{trouble: what, owner: "north", hit: hit, from: time.Duration(from) * time.Minute, to: time.Duration(to) * time.Minute}
 }
 
 func (f fault) flapping(on, off time.Duration) fault {

@@ -125,6 +125,15 @@ var serviceDrills = []Drill{{
 		m1.Follow("EtcdMonitorDown#mitigation")
 		exporter.Await("the cluster is monitored", "/metrics", regexp.MustCompile(`has_quorum\{.* 1\n`).MatchString)
 	},
+}, {
+	Name:    "the exporter has no login",
+	Follows: []string{"EtcdMonitorScrapeErrors#diagnosis"},
+	Options: twoLogins,
+	Run: func(s *Site) {
+		const file, config = "/etc/etcd-monitor/etcd-monitor.yml", "etcd:\n  endpoints: [\"https://10.0.0.1:2379\"]\n"
+		s.Serve("--config.file=" + s.WriteFile(file, config))
+		s.Machine(1).Inspect("EtcdMonitorScrapeErrors#diagnosis", "etcd_monitor_cluster_quorum_unknown{", `reason="auth"`)
+	},
 }}
 
 // timedWrite returns how long a write through the member takes.
