@@ -75,7 +75,7 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="m2",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
     promql_expr_test:
       - eval_time: 7m
-        expr: '{__name__=~"etcd_monitor:(db_.*|watchers)"}'
+        expr: '{__name__=~"etcd_monitor:(db_.*_bytes|db_quota_ratio|watchers)"}'
         exp_samples:
           - {value: 200, labels: 'etcd_monitor:db_size_bytes{cluster="prod",member="m1"}'}
           - {value: 201, labels: 'etcd_monitor:db_in_use_bytes{cluster="prod",member="m1"}'}
@@ -102,7 +102,7 @@ tests:
         exp_samples:
           - {value: 1, labels: '{cluster="m1"}'}
           - {value: 1, labels: '{cluster="m2"}'}
-      - {eval_time: 9m, expr: '{__name__=~"etcd_monitor:(db_.*|watchers)"}', exp_samples: []}
+      - {eval_time: 9m, expr: '{__name__=~"etcd_monitor:(db_.*_bytes|db_quota_ratio|watchers)"}', exp_samples: []}
       - {eval_time: 9m, expr: '{__name__=~"etcd_monitor:.*revision"}', exp_samples: []}
       - {eval_time: 9m, expr: 'ALERTS{alertname="EtcdMemberUnstarted"}', exp_samples: []}
       - {eval_time: 9m, expr: 'ALERTS{alertname="EtcdMemoryHigh"}', exp_samples: []}

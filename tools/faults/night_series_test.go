@@ -172,8 +172,12 @@ func (m moment) scrapeMember(s sampler, i int) {
 		if peer != i {
 			s.with(`To="%s%d"`, m.cluster, peer).counter("etcd_network_peer_round_trip_time_seconds_count", true)
 		}
-		if m.has(peer, full) {
-			s.with(`alarm_type="NOSPACE",server_id="%s%d"`, m.cluster, peer).gauge("etcd_debugging_server_alarms", 1)
+
+		// The series appears with the first alarm, and stays when that is disarmed.
+		const alarms = "etcd_debugging_server_alarms"
+		alarm := s.with(`alarm_type="NOSPACE",server_id="%s%d"`, m.cluster, peer)
+		if m.has(peer, full) || s.round > 0 && !math.IsNaN(alarm.values(alarms)[s.round-1]) {
+			alarm.flag(alarms, m.has(peer, full))
 		}
 	}
 }
