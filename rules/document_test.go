@@ -34,14 +34,14 @@ This page lists every alert, with a link to its runbook. It is generated from th
 
 In the tables, *after* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
 
-* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes duplicates.
+* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes native warnings that repeat those of the exporter. Each file pages by itself.
 * ` + "`dashboard_url`" + ` is only a path until you set the address of Grafana: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
 
 ## Labels
 
 | label | meaning |
 |---|---|
-| ` + "`severity`" + ` | ` + "`critical`" + `, ` + "`warning`" + ` or ` + "`info`" + `. It is ` + "`none`" + ` for alerts that only mute others, and for EtcdMonitorWatchdog. |
+| ` + "`severity`" + ` | ` + "`critical`" + `, ` + "`warning`" + ` or ` + "`info`" + `. It is ` + "`none`" + ` for alerts that only mute warnings, and for EtcdMonitorWatchdog. |
 | ` + "`origin`" + ` | The rule file: ` + "`exporter`" + `, ` + "`native`" + ` or ` + "`apiserver`" + `. |
 | ` + "`kind`" + ` | What happened, such as ` + "`quorum_lost`" + `. An alert of the exporter and the native alert for the same fault have the same kind, which lets Alertmanager recognise duplicates. |
 | ` + "`type`" + ` | The broad category of the fault. |
