@@ -131,11 +131,8 @@ func (c *conn) onReset(h http2.FrameHeader, p []byte, now time.Time) error {
 		return err
 	}
 
-	code := http2.ErrCode(binary.BigEndian.Uint32(p))
-	o := outcomeOfReset(code)
+	o := outcomeOfReset(http2.ErrCode(binary.BigEndian.Uint32(p)))
 	switch {
-	case code == http2.ErrCodeCancel && c.timedOut(s, now):
-		o = c.expired() // the server noticed the timeout of this call first
 	case o.unsent && c.draining == nil && !s.retried:
 		c.retry(s)
 		return nil

@@ -3,6 +3,7 @@ package h2
 import (
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -221,21 +222,27 @@ func TestDeadlineOfWaitingCalls(t *testing.T) {
 	}
 }
 
-// The server may notice the timeout of a call first.
+// The server may notice the timeout of a call first. grpc-go then resets the stream and cancels its handler,
+// whose status can arrive before the reset.
 func TestServerCancelsLate(t *testing.T) {
-	simulated.Run(t, func(t *testing.T) {
-		const timeout = 5 * time.Second
-		c := dial(t, scripted(t, func(p *peer) {
-			id := p.request()
-			<-time.After(timeout)
-			p.must(p.WriteRSTStream(id, http2.ErrCodeCancel))
-			p.linger()
-		}), limit(timeout))
-		etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
-		if got := do(t, c, call())[0]; got.Code != codes.DeadlineExceeded {
-			t.Errorf("%s %q", got.Code, got.Message)
-		}
-	})
+	for name, cancel := range map[string]func(*peer, uint32){
+		"reset":  reset(http2.ErrCodeCancel),
+		"status": func(p *peer, id uint32) { p.headers(id, true, slices.Concat(opening, []string{"grpc-status", "1"})...) },
+	} {
+		runSimulated(t, name, func(t *testing.T) {
+			const timeout = 5 * time.Second
+			c := dial(t, scripted(t, func(p *peer) {
+				id := p.request()
+				<-time.After(timeout)
+				cancel(p, id)
+				p.linger()
+			}), limit(timeout))
+			etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
+			if got := do(t, c, call())[0]; got.Code != codes.DeadlineExceeded {
+				t.Errorf("%s %q", got.Code, got.Message)
+			}
+		})
+	}
 }
 
 func TestNoDeadline(t *testing.T) {

@@ -120,6 +120,11 @@ func (c *conn) end(s *stream, o outcome, now time.Time, closed bool) {
 
 // deliver passes a call to Receive.
 func (c *conn) deliver(s *stream, o outcome, now time.Time) {
+	// A server that notices the timeout first ends the call in one of several ways, by chance.
+	if (o.code == codes.Canceled || o.code == codes.DeadlineExceeded) && c.timedOut(s, now) {
+		o = c.expired()
+	}
+
 	call := s.call
 	call.Code, call.Message, call.Unsent, call.Ended = o.code, o.message, o.unsent, now
 	c.ended = append(c.ended, call)
