@@ -249,12 +249,8 @@ func TestUndeleteFromBackup(t *testing.T) {
 	// Another tool has packed it, and left no record.
 	packed := packBackup(t, dir+"/2.db")
 	fromPacked := strings.Fields("undelete --prefix /a/ --yes --from=" + packed)
-	choices := l.expect(cli.ExitFailed, fromPacked, "not clear which deletion")
-	for _, want := range []string{"deleted earlier (1)", "nothing to do"} {
-		if text := l.follow(choices, `^  9 missing keys.*\n +`, cli.ExitOK); !strings.Contains(text, want) {
-			t.Errorf("no %q in:\n%s", want, text)
-		}
-	}
+	l.expect(cli.ExitOK, fromPacked, "deleted earlier (1)")
+	l.expect(cli.ExitOK, fromPacked, "nothing to do")
 	l.compactAll()
 	l.expect(cli.ExitFailed, fromPacked, "back already", "--force")
 	l.wantStored("/a/", want)

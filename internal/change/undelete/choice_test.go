@@ -156,11 +156,48 @@ func TestWhichDeletion(t *testing.T) {
 	})
 }
 
-// Keys come and go, and then one request deletes all. Only the choice is compared, not whether it needs a confirmation.
+// These are histories that the model lacks. An empty want stands for a doubt.
 func TestChurnStaysDeleted(t *testing.T) {
-	p := choiceCase{history: "x -x a y -y b z -z c -a,b,c"}.prepare(t)
-	if got := created(t, p); got != "a=4 b=7 c=10" || p.Span.String() != "11" {
-		t.Errorf("it creates %q of the deletion %s", got, p.Span)
+	const tick = " /etcd-monitor/tick"
+	for _, c := range []struct {
+		name, history, want string
+		chooser             Chooser
+		request             Request
+	}{
+		{name: "keys come and go", history: "x -x a y -y b z -z c -a,b,c", want: "a b c"},
+		{name: "then one is deleted", history: "x -x a y -y b z -z c -b", want: "b"},
+		{name: "the same key comes and goes", history: "a x -x x -x -a", want: "a"},
+		{name: "one came and went", history: "x -x a b -a", want: "a"},
+		{name: "keys replace each other", history: "a,b,c,v w -v x -w y -x z -y -a,b,c", want: "a b c"},
+		{name: "a larger cleanup, then all", history: "a,x,y,z -x,y,z b -a,b", want: "a b"},
+		{name: "a key was rescued from it", history: "a,x,y,z -x,y,z +x -a,x", want: "a x"},
+		{name: "most were written again", history: "a,b,x -a,b,x a,b -a,b", want: "a b"},
+		{name: "an interrupted run", history: "x -x a y -y b -a,b +a", want: "b"},
+		{name: "all that came after the mistake", history: "a,b,c -a,b,c x,y -x,y"},
+		{name: "a loop among churn", history: "a b -a x -x y -y -b"},
+		{name: "leases end", history: "x@2 -x a@3,b@3 -a,b", request: Request{WithoutLease: true}, want: "a b"},
+		{name: "they end after the mistake", history: "a,x@2,y@2 -a -x,y", request: Request{WithoutLease: true}},
+		{name: "only writes are compacted", history: "a b a" + tick + " compact -b", want: "b"},
+		{name: "long after a compaction", history: "a,x -x a compact" + strings.Repeat(tick, loopStride) + " -a", want: "a"},
+		{name: "a cleanup before the backup", history: "a,b,x,y,z -x,y,z backup -a,b compact", want: "a b"},
+		{name: "a new key goes after the mistake", history: "a,b backup x -a,b -x", want: "a b"},
+		{name: "churn spans the compaction", history: "a,b backup -a,b x compact y -x", want: "a b"},
+		{name: "a loop spans it", history: "a,b backup x -a -b compact -x"},
+		{name: "new keys outnumber the mistake", history: "a backup -a x,y,z -z -x,y"},
+		{name: "a loop ends with a new key", history: "a backup b -a -b"},
+		{name: "a loop over new keys", history: "x backup -x a b -a -b"},
+		{name: "a second mistake, of a new key", history: "a,b backup -a,b +a,b c -c", want: "c"},
+		{name: "a run from a backup is repeated", history: "a,b backup -a,b x -x +a", want: "b"},
+		{name: "a namespace after a cleanup", history: "shop a x y z -x -y -z shop! -a -shop", chooser: inShop, want: "a shop"},
+		{name: "churn after a late backup", history: "shop a,b -a,b backup x -x", chooser: inShop, want: "a b"},
+		{name: "a run is compacted", history: "shop a shop! -a -shop backup +a compact", chooser: inShop, want: "shop"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got, refusal := unattended(choiceCase{history: c.history, chooser: c.chooser, request: c.request}.prepare(t))
+			if got != c.want || (refusal == "") == (c.want == "") {
+				t.Errorf("it creates %q, want %q: %s", got, c.want, refusal)
+			}
+		})
 	}
 }
 

@@ -3,7 +3,7 @@
 //
 // A [Chooser] scans the databases and returns a [Choice], of which [Prepare] makes the operation.
 // Every chooser lists the deletions that the backup and the cluster show together. Which of them is meant
-// (deletions.go, doubt.go) and whether each of its keys is accounted for (account.go) is the same for all.
+// (deletions.go, doubt.go, churn.go) and whether each of its keys is accounted for (account.go) is the same for all.
 // The names of the selected keys are kept in memory. Values stay in the files until they are written.
 //
 // The history is read from a snapshot, because a member locks out writes while it replays
@@ -34,6 +34,8 @@ type Database struct {
 
 	name   string // for messages
 	reader *census.Reader
+	// lastWrites has those of the last compacted revisions that are known to have written a key.
+	lastWrites map[int64]bool
 }
 
 // Open opens the database in a file, which must not be packed. name is what messages call it.
@@ -43,11 +45,16 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 
-	d := &Database{name: name, reader: reader}
+	d := &Database{name: name, reader: reader, lastWrites: map[int64]bool{}}
 	if d.Compacted, err = reader.Compacted(); err == nil {
 		d.Revision = max(d.Compacted, 1) // That of an empty database is 1.
 		err = reader.Revisions(func(r census.Revision) error {
 			d.Revision = max(d.Revision, r.Revision)
+			for _, written := range []int64{r.Created, r.Revision} {
+				if !r.Deleted && written <= d.Compacted && written > d.Compacted-loopStride {
+					d.lastWrites[written] = true
+				}
+			}
 			return ctx.Err()
 		})
 	}

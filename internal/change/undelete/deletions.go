@@ -23,17 +23,26 @@ type deletion struct {
 	undoneAt int64
 	// lastCreation is the last revision before it that is known to have created a selected key; 0 if there is none.
 	lastCreation int64
+	// births has the revisions that created its keys, and born the first of them; 0 stands for an unknown one.
+	births []int64
+	born   int64
 
 	undated   bool // It has all that vanished between the end of the backup and the cluster's compaction.
 	compacted bool // The values before it are in neither database.
 	oneObject bool // The request named one object of Kubernetes, which was no namespace or CRD.
 	oneOfMany bool // The request named one key or object, and the selection can have others.
-	follows   bool // No selected key was created since the previous deletion.
+	follows   bool // No selected key was created since the previous deletion, and the backup was not saved.
+	fleeting  bool // No other selected key was created or deleted while its keys existed.
+	total     bool // The request has left none of the selected keys, and did not name just one.
+	saved     bool // It has a key of the backup.
 	// routine says why it is probably no mistake, as the end of a sentence; empty if it may be one.
 	routine string
 	// suspect says why it must not be chosen by default; empty if it may be.
 	suspect string
 }
+
+// single reports whether the request named one key or object.
+func (d *deletion) single() bool { return d.keys == 1 || d.oneObject }
 
 // deletedKey is a key of a deletion.
 type deletedKey struct {
@@ -83,10 +92,11 @@ func (p present) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.
 // canCreate reports whether the lease of a version allows it to come back.
 func (p present) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
 
-// add adds a key to a deletion. wanted is false for one that is known to be left out.
-func (p present) add(d *deletion, key deletedKey, wanted bool) {
+// add adds a key to a deletion, with its version before that. wanted is false for one that is known to be left out.
+func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	now := p.keys.Find(key.name)
 	d.keys++
+	d.births = append(d.births, before.Created)
 	if !now.Exists() {
 		d.missing = append(d.missing, key)
 		if wanted && key.lastDeletion == d.First {
@@ -100,16 +110,37 @@ func (p present) add(d *deletion, key deletedKey, wanted bool) {
 	}
 }
 
-// markSeries finds the deletions that follow each other without any of these creations in between.
-func markSeries(deletions []deletion, creations []int64) {
+// relate sets how the deletions lie among each other and among the creations of the selected keys.
+func relate(r Request, deletions []deletion, creations []int64) {
 	slices.Sort(creations)
 	for i := range deletions {
 		d := &deletions[i]
-		if next, _ := slices.BinarySearch(creations, d.First); next > 0 {
+		slices.Sort(d.births)
+		d.born = d.births[0]
+
+		first, _ := slices.BinarySearch(creations, min(d.born, d.First))
+		next, _ := slices.BinarySearch(creations, d.First)
+		if next > 0 {
 			d.lastCreation = creations[next-1]
 		}
-		d.follows = i+1 < len(deletions) && d.lastCreation <= deletions[i+1].Last
+
+		previous := r.timelineStart()
+		if i+1 < len(deletions) {
+			previous = deletions[i+1].Last
+			d.follows = d.lastCreation <= previous && !r.savedBetween(previous, d.First)
+		}
+
+		lasted := d.undated || d.born <= previous || r.savedBetween(d.born, d.First)
+		d.fleeting = !lasted && d.undoneAt == 0 && d.hasAll(creations[first:next])
 	}
+}
+
+// hasAll reports whether these creations are all those of its own keys.
+func (d *deletion) hasAll(creations []int64) bool {
+	return len(creations) <= d.keys && !slices.ContainsFunc(creations, func(revision int64) bool {
+		_, own := slices.BinarySearch(d.births, revision)
+		return !own
+	})
 }
 
 // pick returns a choice that has no keys yet. Its deletions are those of --deletion, those after --rev, or else
@@ -124,8 +155,7 @@ func pick(r Request, deletions []deletion, first int64) Choice {
 	case r.Revision != 0:
 		c.Span = Span{First: first, Last: max(first, deletions[0].Last)}
 	default:
-		c.Span = deletions[0].Span
-		c.weigh(r)
+		c.weigh(r, withoutTemporary(r, deletions))
 	}
 
 	c.adviseOfOthers(r)

@@ -19,18 +19,25 @@ type Option struct {
 const leftovers = "some of the deleted keys are back already, and a compaction has removed when the others were deleted, " +
 	"so an earlier run may have left them out on purpose; --force brings them back too"
 
-// weigh sets the doubt and the options, unless the latest deletion is clearly the one that is meant. etcd records
-// neither the time nor the client of a deletion, so only their order and their sizes are evidence.
-func (c *Choice) weigh(r Request) {
-	latest, rivals := c.deletions[0], rivalsOf(c.deletions)
-	others := cmp.Or(passedOver(c.deletions), rivalry(latest, rivals, c.series(latest)))
+// loopStride is how many revisions before a deletion are searched for a compacted step of the same loop. Without a
+// limit, every single deletion in a cluster that compacts would be in doubt.
+const loopStride = 10
+
+// weigh chooses the first of these deletions, and sets the doubt and the options if another may be meant. etcd
+// records neither the time nor the client of a deletion, so only order, sizes and the ages of keys are evidence.
+func (c *Choice) weigh(r Request, deletions []deletion) {
+	latest := deletions[0]
+	c.Span = latest.Span
+
+	rivals := rivalsOf(deletions)
+	others := cmp.Or(passedOver(deletions), rivalry(latest, withoutChurn(rivals, deletions, c.series(latest)), c.series(latest)))
 	c.Doubt = cmp.Or(latest.suspect, others)
 	if compacted := r.Live.Compacted; r.Backup == nil && compacted > 0 && onlyExpired(c.deletions) {
 		c.Doubt = fmt.Sprintf("the latest deletion %s, and the mistake may be in the history up to revision %d, which is compacted",
 			latest.routine, compacted)
 		c.NeedsBackup, c.Search = true, Span{First: compacted, Last: compacted}
 	}
-	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayContinue(hidden) {
+	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayContinue(r, hidden) {
 		c.Doubt = fmt.Sprintf("the latest deletion, at %s, may be the end of a loop or a cascade whose beginning is compacted, "+
 			"at revision %d or earlier", latest.describe(), hidden.Last)
 		c.NeedsBackup, c.Search = true, Span{First: hidden.Last, Last: latest.Last}
@@ -65,8 +72,22 @@ func (c *Choice) weigh(r Request) {
 
 // mayContinue reports whether a deletion may be the last of a series that began in compacted revisions. A creation
 // after them ends a series. If the last one came before them, the backup would show the keys that vanished there.
-func (d *deletion) mayContinue(hidden Span) bool {
-	return d.oneOfMany && d.open > 0 && d.undoneAt == 0 && hidden.contains(max(d.lastCreation, 1))
+func (d *deletion) mayContinue(r Request, hidden Span) bool {
+	if !d.oneOfMany || d.open == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
+		return false
+	}
+
+	for revision := max(d.lastCreation+1, d.First-loopStride); revision <= hidden.Last; revision++ {
+		if !r.Live.lastWrites[revision] && !r.Source().lastWrites[revision] {
+			return true
+		}
+	}
+	return false
+}
+
+// continues reports whether a deletion may be a later step of the same loop as another. series is its own.
+func (d *deletion) continues(earlier deletion, series Span) bool {
+	return earlier.overlaps(series) && (d.single() || !earlier.single())
 }
 
 // onlyExpired reports whether all deletions are routine, and have nothing to bring back.
@@ -106,7 +127,7 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 	}
 
 	var keys, open int
-	var loop bool
+	var loop, deliberate bool
 	for _, d := range rivals {
 		switch {
 		case d.undoneAt > 0:
@@ -116,16 +137,23 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 				"as the deletion at %s", display.Count(d.open, "key"), latest.describe())
 		}
 		keys, open = keys+d.keys, open+d.open
-		loop = loop || (d.overlaps(series) && (d.keys > 1 || latest.oneObject))
+		loop = loop || latest.continues(d, series)
+		deliberate = deliberate || d.routine == ""
+	}
+
+	loss := largestLoss(rivals)
+	outweighed := loss >= latest.keys || (latest.undoneAt == 0 && loss > latest.open)
+	if backupFavours(rivals, latest) {
+		outweighed = keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open)
 	}
 
 	var what string
 	switch {
-	case latest.routine != "":
+	case latest.routine != "" && (deliberate || latest.open == 0):
 		what = latest.routine
 	case len(latest.missing) == 0 && latest.undoneAt == 0:
 		what = "has no missing keys"
-	case loop || keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open):
+	case loop || outweighed:
 		what = "has " + display.Count(latest.keys, "key") + " and may be the end of a loop, or have come after the mistake"
 	default:
 		return ""

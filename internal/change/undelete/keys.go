@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -97,7 +98,7 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	}
 
 	keys := r.timeline(saved, now.keys)
-	deletions := b.deletionsOf(r, now, keys)
+	deletions := b.deletionsOf(r, now, keys, saved)
 	if r.Backup == nil && (len(deletions) == 0 || deletions[0].compacted) {
 		return b.withoutDeletion(r, now.keys)
 	}
@@ -138,14 +139,16 @@ func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 }
 
 // deletionsOf returns a deletion for each revision that has tombstones in a timeline.
-func (b ByKey) deletionsOf(r Request, now present, keys Keys) []deletion {
+func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
 	for _, k := range keys {
 		key := deletedKey{name: k.Name, lastDeletion: k.LastDeletion()}
-		for _, v := range k.after(r.timelineStart() - 1) {
-			if !v.Deleted {
+		for i, v := range k.Versions {
+			if !v.Deleted && (i == 0 || v.Created != k.Versions[i-1].Created) {
 				creations = append(creations, v.Created)
+			}
+			if !v.Deleted || v.Revision < r.timelineStart() {
 				continue
 			}
 
@@ -156,7 +159,8 @@ func (b ByKey) deletionsOf(r Request, now present, keys Keys) []deletion {
 				byRevision[v.Revision] = d
 			}
 			before, _ := k.At(v.Revision - 1)
-			now.add(d, key, now.canCreate(before))
+			now.add(d, key, before, now.canCreate(before))
+			d.saved = d.saved || (v.Revision > r.backupEnd() && saved.Find(k.Name).Exists())
 			if !now.leaseGone(before) {
 				d.routine = ""
 			}
@@ -170,8 +174,25 @@ func (b ByKey) deletionsOf(r Request, now present, keys Keys) []deletion {
 		deletions = append(deletions, *d)
 	}
 	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })
-	markSeries(deletions, creations)
+	relate(r, deletions, creations)
+	markTotal(deletions, keys)
 	return deletions
+}
+
+// markTotal finds the deletions of several keys that no key has survived.
+func markTotal(deletions []deletion, keys Keys) {
+	oldest := int64(math.MaxInt64) // the first creation of a key that exists, or that was deleted later
+	for _, k := range keys {
+		if v, exists := k.Latest(); exists {
+			oldest = min(oldest, v.Created)
+		}
+	}
+
+	for i := range deletions {
+		d := &deletions[i]
+		d.total = d.keys > 1 && oldest >= d.First
+		oldest = min(oldest, d.born)
+	}
 }
 
 // placeInTimeline sets what compactions mean for a deletion of some of these keys.

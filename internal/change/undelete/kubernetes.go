@@ -158,19 +158,22 @@ func (o objects) deletions() (deletions []deletion) {
 		for _, object := range g.Objects {
 			v, _ := o.version(object.Key, object.Revision)
 			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
-			now.add(&d, key, now.canCreate(v) && !o.found.Replaced(object))
+			now.add(&d, key, v, now.canCreate(v) && !o.found.Replaced(object))
+			_, saved := o.saved.Find(object.Key).At(g.Before)
+			d.saved = d.saved || saved
 		}
 
 		d.oneOfMany = d.oneObject && !o.named
+		d.total = g.Total
 		if g.Pruned {
 			d.routine = "may be the work of the object's controller"
 		}
-		if d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
+		if d.undated && d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
 			d.suspect = leftovers
 		}
 		deletions = append(deletions, d)
 	}
-	markSeries(deletions, o.found.Creations)
+	relate(o.request, deletions, o.found.Creations)
 	return deletions
 }
 

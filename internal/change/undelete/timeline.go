@@ -14,6 +14,11 @@ func (r Request) backupEnd() int64 {
 	return r.Backup.Revision
 }
 
+// savedBetween reports whether the backup has the first of two revisions, and not the second.
+func (r Request) savedBetween(first, second int64) bool {
+	return first <= r.backupEnd() && r.backupEnd() < second
+}
+
 // timelineStart returns the earliest revision whose state the timeline has.
 func (r Request) timelineStart() int64 {
 	if r.Origin.Foreign != "" {

@@ -23,6 +23,8 @@ type Group struct {
 	Compacted bool
 	// Container is true if the cause is a namespace or a CRD.
 	Container bool
+	// Total is true if the cascade has the selected namespace, or the CRD of the selected resource.
+	Total bool
 	// Pruned is true if the cause has a controller and was not selected by its resource, like the Job of a CronJob.
 	Pruned bool
 }
@@ -53,6 +55,9 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 		cause := members[i].cause
 		g.Cause, g.CauseKey, g.Container = cause.Name, cause.Key, cause.isContainer()
 		g.Pruned = s.Resource == "" && g.UndatedUntil == 0 && cause.controlled()
+		g.Total = slices.ContainsFunc(members, func(d *deletion) bool {
+			return s.isNamespace(d.Name) || d.Name == kubernetes.Name{Resource: definitions, Name: s.resource.String()}
+		})
 		g.Objects = s.withDependents(members)
 		g.rewind(h)
 		found = append(found, g)
