@@ -36,8 +36,14 @@ tests:
       - {series: 'apiserver_request_total{job="other",resource="namespaces"}', values: '1'}
       - {series: 'apiserver_request_total{job=%[1]q,resource="namespaces"}', values: '1'}
     promql_expr_test:
-      - {expr: 'etcd_apiserver:configured_quota_bytes{cluster!=""}', exp_samples: []}
+      - expr: sum by (cluster, name) (etcd_apiserver:configured_quota_bytes)
+        eval_time: 1m
+        exp_samples:
+          - {value: 8589934592, labels: '{cluster="prod",name="prod"}'}
+          - {value: 2147483648, labels: '{}'}
+          - {value: 1048576, labels: '{name=%[1]q}'}
       - expr: sum by (cluster, job) (etcd_apiserver:quota_bytes)
+        eval_time: 1m
         exp_samples:
           - {value: 8589934592, labels: '{cluster="prod"}'}
           - {value: 2147483648, labels: '{job="other"}'}

@@ -57,11 +57,18 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	for _, cluster := range slices.Sorted(maps.Keys(q)) {
 		expr := fmt.Sprintf("vector(%d)", q[cluster])
 		if cluster != "" {
-			// A label cluster would hide an external label of that name.
-			// In the replacement of label_replace, $ would refer to a group.
-			expr = fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, expr, strings.ReplaceAll(cluster, "$", "$$"))
+			expr = ofCluster(expr, cluster)
 		}
 		series = append(series, expr)
 	}
 	return bytes.Replace(text, []byte(" "+noQuota+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
+}
+
+// ofCluster gives a quota the label name. It also gets the label cluster, by which released versions named it, but
+// only if the targets have that label: otherwise it would hide an external label of that name.
+func ofCluster(quota, cluster string) string {
+	// In the replacement of label_replace, $ would refer to a group.
+	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))
+	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)
+	return fmt.Sprintf("(%s and on (cluster) etcd_apiserver:scraped or on (name) %s)", labelled, named)
 }
