@@ -19,7 +19,7 @@ import (
 
 // TestPromiseOfGo: Go programs that use packages of released versions still compile.
 // For each exported identifier whose type has changed, it compiles a small program that
-// uses it, so an alias keeps a promise too. Types of internal packages may change.
+// uses it, so an alias keeps a promise too. TestPromiseOfExposedTypes looks into internal types.
 func TestPromiseOfGo(t *testing.T) {
 	packages := importable(t)
 	offer := promise.Offer{}
