@@ -64,7 +64,7 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 
 	const otherwise = "Name a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
 	here := local.Look(ctx)
-	hosts := here.Clusters()
+	hosts := cli.Clusters(ctx, here)
 	if len(hosts) == 0 {
 		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMember(here), otherwise))
 	}
@@ -82,6 +82,12 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 	}
 
 	fmt.Fprintf(stderr, "etcd-monitor: reading the log of %s on this host\n", m.Describe())
+	for _, d := range hosts[0].Doubts() {
+		fmt.Fprintln(stderr, cli.WarningPrefix+d.Text)
+	}
+	for _, other := range hosts[1:] {
+		fmt.Fprintf(stderr, "%sthe log of %s, of another cluster, is not read\n", cli.WarningPrefix, other.Members[0].Describe())
+	}
 	return report, nil
 }
 

@@ -41,7 +41,7 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 	base, here := file.Clusters()[0], local.Look(ctx)
 
 	// Scripts rely on what our releases said about the default endpoint.
-	hosts, there := here.Clusters(), here.MemberAt(host.DefaultSocket)
+	hosts, there := cli.Clusters(ctx, here), here.MemberAt(host.DefaultSocket)
 	if defaultAnswers(ctx, there, base.TLS.Enabled) {
 		only := here.Running(there)
 		only.NoEtcd, only.Denied = "", nil
@@ -194,6 +194,10 @@ func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict, named ch
 
 	for i, m := range h.Members {
 		live := memberLabelled(v, m.Name())
+		alone := live != nil && cluster.IsTrue(live.Confirmed) && len(v.List) == 1
+		if alone && m.MayRunForced() && len(named.Members) == 0 {
+			h.addForcedStarts(ctx, m)
+		}
 		if live != nil && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up)) || slices.Contains(h.read, m) {
 			continue
 		}
@@ -204,7 +208,7 @@ func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict, named ch
 			h.addLogOf(ctx, m)
 		}
 
-		if m.Process == nil && check.StopsOnHost(h.Host, m, time.Now()) == "" && !h.logs.ShowWhyItStopped(m.Name()) {
+		if m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
 			if err := local.Scan(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}
@@ -220,6 +224,19 @@ func (h *onHost) addLogOf(ctx context.Context, m *host.Member) {
 	}
 	h.logs = h.logs.WithOwn(report.Evidence, m.Name())
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
+}
+
+// addForcedStarts adds whether a member that serves has removed the others. The rest of its log bears on no fault.
+func (h *onHost) addForcedStarts(ctx context.Context, m *host.Member) {
+	amount := local.LastStart
+	if m.Forced != nil {
+		amount = local.Recent
+	}
+
+	report, _ := logOf(ctx, logs.New(time.Now()), amount, m) // Without a log, the setting is still reported.
+	if forced := report.Evidence.ForcedStarts(m.Forced != nil); len(forced.Findings) > 0 {
+		h.logs = h.logs.WithOwn(forced, m.Name())
+	}
 }
 
 // logOf returns what the logs of members of this host show.

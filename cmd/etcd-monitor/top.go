@@ -36,8 +36,8 @@ func addTop(a *kingpin.Application) verb {
 			}
 		}
 		for _, c := range file.Clusters() {
-			if h := hosts[c.Name]; h != nil && h.found {
-				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.Printable(c)))
+			if h := hosts[c.Name]; h != nil && (h.found || len(h.Doubts()) > 0) {
+				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.Printable(c))+cli.Doubts(h.Host))
 			}
 		}
 

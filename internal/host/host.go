@@ -33,6 +33,8 @@ type Host struct {
 	// AnyAddress says that the kernel lets programs listen at addresses that the host does not have.
 	AnyAddress bool
 	Listeners  []Listener
+	// DefaultSilent says that no etcd is at the default endpoint, with or without TLS. Whoever chooses a cluster sets it.
+	DefaultSilent bool
 }
 
 // Listener is a TCP socket that listens in the network of the host.
@@ -65,6 +67,8 @@ type Member struct {
 	Wanted bool
 	// State is what systemd says about its unit; "" if that is unknown.
 	State string
+	// Active says that its unit runs, even if we see no process of etcd.
+	Active bool
 	// Prepared says that something runs before etcd, which may create files and change their owners.
 	Prepared bool
 	// Generated says that its platform works out the settings anew at each start. Outdated says that what it
@@ -83,6 +87,11 @@ type Member struct {
 	Version  string   // such as 3.6.4, or 3.4 if no more is known; "" if nothing is
 	Settings Settings // of its next start
 	Process  *Process // nil if it does not run
+
+	// These are left over from a recovery.
+	Forced *Leftover // --force-new-cluster; nil if its next start does not have that
+	Resets []Setting // ClusterReset and ClusterResetPath
+	Parked []string  // manifests of the pods beside it
 
 	Files      map[string]File // by the flag that names them
 	Data       Data
@@ -157,6 +166,8 @@ type Data struct {
 	LockedBy         int  // a process other than the member
 
 	Stored cluster.Opt[Stored] // only read while the member does not run
+	// Elsewhere are other directories with data of this member, if it does not run.
+	Elsewhere []string
 }
 
 // Disk is the file system of a data directory.
@@ -175,6 +186,8 @@ type Stored struct {
 
 	// These say why etcd cannot start from the directory.
 	LogDamage, DatabaseDamage, Gap string
+	// Replay repairs that without a loss; nil if no such repair is known.
+	Replay *Replay
 }
 
 // Connection is how we reach a member. Its files are paths on the host.

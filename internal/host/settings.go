@@ -202,10 +202,7 @@ func (s Settings) Value(name string) string {
 }
 
 // On reports whether a switch is on.
-func (s Settings) On(name string) bool {
-	on, _ := strconv.ParseBool(s.Value(name)) // What cannot be parsed is reported on its own.
-	return on
-}
+func (s Settings) On(name string) bool { return s.Get(name).On() }
 
 var plainText = regexp.MustCompile(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
 

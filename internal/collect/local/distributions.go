@@ -62,13 +62,20 @@ type rancher struct {
 	environment variables
 
 	etcdArgs map[string]host.Origin
-	changed  time.Time // when one of its files last did
+	once     map[string]host.Setting // the last setting of each name, for leftovers
+	changed  time.Time               // when one of its files last did
 }
 
 // rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
 func (m *machine) rancherOf(name platform.Name) rancher {
 	u, s := m.unitOf(string(name), "server")
 	r := rancher{unit: u, environment: s.environment, options: map[string]string{}, etcdArgs: map[string]host.Origin{}}
+
+	reset := strings.ToUpper(string(name)) + "_CLUSTER_RESET"
+	given, _ := s.environment.lookup(reset)
+	r.once = map[string]host.Setting{
+		host.ClusterReset: {Name: host.ClusterReset, Written: reset, Value: given.Text, Form: host.Variable, Origin: given.Origin},
+	}
 
 	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")
 	for _, file := range append([]string{config}, glob(config+".d/*.y*ml")...) {
@@ -80,6 +87,7 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 		}
 	}
 
+	r.keepFlags(s)
 	for _, key := range []string{"cluster-init", "server", "datastore-endpoint", "disable-etcd"} {
 		variable := "K3S_" + strings.ToUpper(strings.ReplaceAll(strings.Replace(key, "server", "url", 1), "-", "_"))
 		r.options[key] = cmp.Or(s.option("--"+key), s.environment.value(variable), r.options[key])
@@ -94,6 +102,7 @@ func (r *rancher) read(file string, top *yaml.Node) {
 	}
 
 	for key, value := range host.Pairs(top) {
+		r.keepKey(file, key, value)
 		if r.options[key.Value] = value.Value; strings.TrimSuffix(key.Value, "+") != "etcd-arg" {
 			continue
 		}
@@ -108,6 +117,7 @@ func (r *rancher) read(file string, top *yaml.Node) {
 func (r *rancher) manage(c *candidate) {
 	c.clientPairs = []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
 	c.Generated, c.Prepared, c.written = true, true, r.etcdArgs
+	r.leftovers(c)
 	if info, err := os.Stat(r.dataDir + "/server/db/etcd/config"); err == nil {
 		c.Outdated = r.changed.After(info.ModTime())
 	}

@@ -150,8 +150,10 @@ func (l *lastBytes) Write(p []byte) (int, error) {
 
 // state is what systemd says about a unit.
 type state struct {
-	text  string
-	tried bool // somebody wants it to run
+	text     string
+	tried    bool // somebody wants it to run
+	active   bool
+	outdated bool // its files have changed since systemd has read them
 }
 
 func unitState(ctx context.Context, name string) state {
@@ -161,7 +163,7 @@ func unitState(ctx context.Context, name string) state {
 
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus", "--", name+".service")
+	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NeedDaemonReload", "--", name+".service")
 	if err != nil {
 		return state{text: "The state of its unit is unknown: " + err.Error()}
 	}
@@ -171,7 +173,8 @@ func unitState(ctx context.Context, name string) state {
 		properties = append(properties, host.Word{Text: line})
 	}
 	active, result := properties.value("ActiveState"), properties.value("Result")
-	s := state{tried: active != "inactive" && active != ""}
+	s := state{tried: active != "inactive" && active != "", active: active == "active"}
+	s.outdated = properties.value("NeedDaemonReload") == "yes"
 	if active != "" {
 		s.text = "Its unit is " + active
 	}

@@ -1,5 +1,5 @@
 // Package local looks at this machine for members of etcd: at processes, units, static pods and the files
-// of distributions. It changes nothing, and runs only journalctl and systemctl show.
+// of distributions. It changes nothing, and runs only journalctl, and systemctl show and show-environment.
 //
 // It usually runs as root, so it is careful whom it believes. A definition counts only if nobody but root
 // and its own user can write it (files.go), and a process only if it is root's or matches one
@@ -104,10 +104,8 @@ func survey() *machine {
 
 	// The first keeps the configured name of the cluster, so it should be the one at the usual port.
 	rank := func(c *candidate) string {
-		for _, u := range c.InUse().URLs("listen-client-urls") {
-			if u.Port == "2379" {
-				return ""
-			}
+		if c.AtUsualPort() {
+			return ""
 		}
 		return cmp.Or(c.Definition, "~")
 	}
@@ -126,6 +124,7 @@ func (m *machine) note(format string, args ...any) {
 func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error) {
 	plain := c.Member
 	state := unitState(ctx, c.Site.Unit)
+	inSystemd := askSystemd(ctx, c.Site.Unit, state.outdated)
 
 	member, err := within(ctx, lookLimit, func() (*host.Member, error) {
 		if c.process != nil {
@@ -139,6 +138,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		reach := m.reachOf(&c)
 		look := func() {
 			m.readConfigFiles(&c)
+			c.findForced(plain.Settings, inSystemd)
 			m.inspectFiles(&c)
 			m.inspectData(ctx, &c)
 			m.connect(&c, reach)
@@ -147,6 +147,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 			look()
 			c.findVersion()
 			c.findLog()
+			c.findParkedPods()
 			return &c.Member, nil
 		}
 
@@ -157,7 +158,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		return &plain, err
 	}
 
-	member.State, member.Wanted = state.text, member.Wanted || state.tried
+	member.State, member.Active, member.Wanted = state.text, state.active, member.Wanted || state.tried
 	return member, nil
 }
 

@@ -234,7 +234,9 @@ func lastLogs(namespace, pod, container string) []string {
 // findParkedManifest finds the member of kubeadm that somebody has stopped by moving its manifest away.
 func (m *machine) findParkedManifest() {
 	const manifest = usualManifests + "/etcd.yaml"
-	defined := func(c *candidate) bool { return !c.confined() }
+	defined := func(c *candidate) bool { // A member with another port and other data has not taken its place.
+		return !c.confined() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.UsualDataDir)
+	}
 	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {
 		return
 	}

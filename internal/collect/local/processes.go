@@ -207,15 +207,32 @@ func (c *candidate) likeness(p *process) int {
 	}
 	file, hasFile := c.Settings.ConfigFile()
 	itsFile, _ := its.ConfigFile()
+	elsewhere := c.servesElsewhere(its)
 	switch {
+	case elsewhere && !same("name") && !p.shares("mnt"): // Containers often have the same path for different data.
+		return notItsProcess
 	case hasFile && file.Value == itsFile.Value, same("data-dir"):
 		return sameData
 	case same("name"):
 		return sameName
+	case elsewhere:
 	case c.Settings.Partial, its.Partial && len(its.All) == 0, len(its.All)+len(c.Settings.All) == 0:
 		return onlyTheUser
 	}
 	return notItsProcess
+}
+
+// servesElsewhere reports whether a process is known to have none of the client ports of the definition.
+func (c *candidate) servesElsewhere(its host.Settings) bool {
+	given, set := its.Lookup("listen-client-urls")
+	ours := c.Settings.URLs("listen-client-urls")
+	if len(c.Settings.All) == 0 && c.Definition == usualManifests+"/etcd.yaml" { // It cannot be parsed.
+		ours = host.Settings{}.URLs("listen-client-urls")
+	}
+
+	return set && len(ours) > 0 && !slices.ContainsFunc(its.URLs(given.Name), func(u host.URL) bool {
+		return slices.ContainsFunc(ours, func(own host.URL) bool { return own.Port == u.Port })
+	})
 }
 
 // bareProcess returns the member of a process that no definition describes.

@@ -88,12 +88,14 @@ func (m *machine) findInUnit(u *unit) {
 var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 
 // findBehindScripts adds the members of units that start etcd through a script, which we do not read. Such a unit
-// may also start a container, so without a process of its own it counts only if no etcd runs at all.
+// may also start a container, so without a process of its own it counts only if no etcd here can be its member.
 func (m *machine) findBehindScripts(running []*process) {
 	for _, u := range m.units {
 		i := slices.IndexFunc(running, func(p *process) bool { return !p.taken && p.unit() == u.name && p.shares("mnt") })
 		found := slices.ContainsFunc(m.found, func(c *candidate) bool { return c.Site.Unit == u.name })
-		if found || i < 0 && (len(running)+len(m.found) > 0 || !memberUnit.MatchString(u.name)) {
+		accountedFor := slices.ContainsFunc(running, func(p *process) bool { return !p.taken }) ||
+			slices.ContainsFunc(m.found, func(c *candidate) bool { return !u.enabled || c.AtUsualPort() || c.Settings.Partial })
+		if found || i < 0 && (accountedFor || !memberUnit.MatchString(u.name)) {
 			continue
 		}
 

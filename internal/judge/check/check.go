@@ -85,6 +85,8 @@ const (
 	Stops
 	// LosesData: the member cannot run with the data that it has.
 	LosesData
+	// StrikesAtStart: it must be removed before any step starts the member.
+	StrikesAtStart
 )
 
 // Subject is what a group of entries is about.
@@ -100,7 +102,7 @@ type subject struct {
 // subjects are in the order in which findings of equal rank are reported.
 var subjects = []subject{
 	quorum, data, members, peers, access, spaces, causes, speed, memory, certificates, versions, clients, backups,
-	thisHost, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
+	thisHost, leftovers, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 
 // The catalogue has the entries of all subjects, and position their places in it.

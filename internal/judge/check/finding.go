@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Finding is one thing that the evidence shows. Its texts contain untrusted remote input.
@@ -47,6 +48,7 @@ type Finding struct {
 	mayCause []ID           // for a known defect
 	mend     []display.Step // in place of the steps of the entry, with the paths of this host
 	site     platform.Site  // of a member on this host
+	missed   *host.Member   // of another cluster, which the user may mean
 	caveat   string         // on the platform, if its steps depend on that
 }
 

@@ -20,6 +20,7 @@ const (
 	HostDenied            ID = "host_denied"
 	NoAcceptedCertificate ID = "no_accepted_certificate"
 	OtherMemberHere       ID = "other_member_here"
+	ClusterNotChosen      ID = "cluster_not_chosen"
 
 	DefinitionInvalid   ID = "definition_invalid"
 	SecondManifest      ID = "second_manifest"
@@ -63,6 +64,10 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		Steps: fixed("To look at its cluster, name it with --endpoints."),
 	},
 	{
+		ID: ClusterNotChosen, Meaning: "No endpoint was named, and the cluster that was found may stand in for one that does not run.",
+		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#which-cluster", Steps: chooseCluster,
+	},
+	{
 		ID: CertificateUnusable, Meaning: "A certificate of a member is out of date, lacks its address, or is not for its purpose.", Needs: onHostOnly,
 		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new one. etcd reads it again for each connection."),
 		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
@@ -80,6 +85,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: InitialClusterIgnored, Meaning: "A member has the data of another cluster than the one in its --initial-cluster.", Needs: onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
 		Steps: fixed("After a recovery from a lost quorum, this is expected: keep its data, and add the other members again. " +
+			"If its data directory has changed, put that setting back. " +
 			"If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
 			"If that cluster runs already, add the member there first. Otherwise, correct the flag."),
 	},
@@ -147,6 +153,10 @@ func startAgain(s *Situation, f Finding) []display.Step {
 }
 
 func startThePeers(s *Situation, f Finding) []display.Step {
+	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
+		return do("Its peers have another cluster ID, so it may have started without its data. " + checkPaths)
+	}
+
 	dir := "DIR"
 	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
 		dir = display.ShellQuote(m.Data.OnHost)

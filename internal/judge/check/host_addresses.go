@@ -66,7 +66,7 @@ func (in *inspection) checkStoredCluster() bool {
 	}
 
 	others, _ := in.initialPeers()
-	if len(members) != 1 || len(others) == 0 {
+	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
 	}
 	in.add(InitialClusterIgnored, stopsNothing, nil, "it is a cluster of its own, without %s. %s has the data of an earlier start, so etcd ignores %v",
@@ -221,7 +221,8 @@ func (in *inspection) checkStoredPeerURLs() {
 		return
 	}
 	in.add(PeerURLChanged, stopsNothing,
-		do("etcd reads that flag only at its first start. If the member has moved, update the list while the cluster has a quorum:",
+		do("etcd reads that flag only at its first start. If it was changed by mistake, put it back. "+
+			"If the member has moved, update the list while the cluster has a quorum:",
 			"etcd-monitor ctl --local member update "+listed.ID.String()+" --peer-urls="+display.ShellQuote(strings.Join(advertised, ","))),
 		"%v is %s, but the member list has %s", own, own.Quoted(), cluster.SafeEndpoint(strings.Join(listed.PeerURLs, ",")))
 }

@@ -16,18 +16,23 @@ func (in *inspection) checkChanges() {
 	}
 	restart := []display.Step{in.Site.Do("If the change is meant, restart the member while the others are healthy:",
 		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })}
-	if in.Definition == "" {
+	if in.Forced != nil {
+		restart = in.unforce()
+	} else if in.Definition == "" {
 		restart = nil
 	}
 
+	// A restart with this flag does harm, and none is needed to be rid of it.
+	compared := func(name string) bool { return in.knows(name) && name != host.ForceNewCluster }
+
 	var changes []string
 	for _, next := range in.Settings.Used() {
-		if now := in.Process.Settings.Get(next.Name); in.knows(next.Name) && !next.Unresolved && now.Value != next.Value {
+		if now := in.Process.Settings.Get(next.Name); compared(next.Name) && !next.Unresolved && now.Value != next.Value {
 			changes = append(changes, next.String()+" is "+next.Quoted()+", but it runs "+runningWith(now))
 		}
 	}
 	for _, now := range in.Process.Settings.Used() {
-		if _, stays := in.Settings.Lookup(now.Name); !stays && in.knows(now.Name) {
+		if _, stays := in.Settings.Lookup(now.Name); !stays && compared(now.Name) {
 			changes = append(changes, "it runs with "+now.Written+", which "+in.Definition+" no longer has")
 		}
 	}

@@ -29,7 +29,8 @@ type hostCase struct {
 type hostCases map[check.ID][]hostCase
 
 func hostCasesOf(id check.ID) []hostCase {
-	return slices.Concat(verdictCases[id], settingCases[id], valueCases[id], fileCases[id], addressCases[id], dataCases[id])
+	return slices.Concat(verdictCases[id], settingCases[id], valueCases[id], fileCases[id], addressCases[id], dataCases[id],
+		leftoverCases[id])
 }
 
 const (

@@ -102,14 +102,19 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			rest = append(rest, in.waitsForPeers(e, logged, voters)...)
 		}
 
-		first, last = append(first, certain...), append(last, rest...)
+		first, last = append(first, certain...), slices.Concat(last, rest, in.leftovers())
 		if len(certain) == 0 {
 			blind = cmp.Or(blind, in.whyNotAsked(e))
 		}
 	}
 	for _, m := range here.Others {
+		in := inspect(here, m, e)
+		if in.listed() {
+			last = append(last, in.leftovers()...)
+		}
+
 		// A container is behind the port that it publishes.
-		if m.Process == nil || !m.OwnNetwork || inspect(here, m, e).live == nil {
+		if m.Process == nil || !m.OwnNetwork || in.live == nil {
 			last = append(last, otherMember(here, m, e.Now))
 		}
 	}
@@ -127,7 +132,8 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		h.Findings = []Finding{*blind}
 	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
-	return h.With()
+	hintAtForcedStart(h.Findings, &e.Verdict)
+	return h.With(doubts(here, e, h.With().State)...)
 }
 
 // besideLog joins the findings about a member with those of its log.

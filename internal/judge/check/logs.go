@@ -97,6 +97,8 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 	switch {
 	case f.ID == AlarmActive:
 		return slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
+	case f.ID == NewClusterForced:
+		return len(v.List) > 1 && runs(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
 		return cluster.IsFalse(e.Diverged) // Time does not mend it.
 	case m != nil && (f.ID.Has(Stops) || f.ID == PeerDown) && runs(m):

@@ -64,6 +64,12 @@ const showRunbook = "etcd-monitor render runbook "
 // once, and then the runbooks. The findings must be advised.
 func Plan(findings []Finding) []display.Step {
 	steps := []display.Step{}
+	for _, f := range findings {
+		if f.ID.Has(StrikesAtStart) { // Other steps may start the member.
+			steps = withSteps(steps, f.Steps)
+		}
+	}
+
 	var runbooks []string
 	caveat := ""
 	for _, f := range findings {

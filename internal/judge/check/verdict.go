@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -43,12 +44,14 @@ func explains(cause, effect *Finding) bool {
 	switch {
 	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
 		return false
-	case cause.Source == Host && !cause.showsWhyItStopped():
+	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
 		return false // It is about the next start.
 	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
 		return false
 	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
+	case cause.ID == NewClusterForced: // It strikes the other members, whose clocks may differ a little.
+		return cause.Severity != cluster.Info && (effect.Since.IsZero() || effect.Since.After(cause.Since.Add(-time.Minute)))
 	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:
 		return false // A log covers many episodes, and its detector has compared their times.
 	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:

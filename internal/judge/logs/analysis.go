@@ -80,6 +80,7 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 
 	m := a.members.of(e)
 	a.followProcess(m, e)
+	m.followForcedStart(e)
 	if !a.addRequestLine(m, e) {
 		a.addEvent(m, e)
 		a.addProblem(m, e)

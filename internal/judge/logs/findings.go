@@ -32,9 +32,10 @@ func newFinding(id check.ID, kind string, severity cluster.Severity, from, to ti
 func (a *Analysis) findings() []Finding {
 	urgent, minor := a.reportProblems()
 	named, unknown := a.reportCauses()
+	forced, forcedEarlier := a.reportForcedStarts()
 
 	explained := func(f Finding) bool { return a.explainedByCertificates(f) || explainedByStops(f, urgent) }
-	return slices.Concat(urgent, named, minor, slices.DeleteFunc(unknown, explained), a.reportClientErrors())
+	return slices.Concat(urgent, forced, named, minor, slices.DeleteFunc(unknown, explained), forcedEarlier, a.reportClientErrors())
 }
 
 // explainedByStops reports whether the elections or waits of f began when a member stopped.

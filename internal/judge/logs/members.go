@@ -42,6 +42,7 @@ type member struct {
 	serving   bool   // its process has served clients, and has not ended since
 	fatalAt   moment
 	lastWords lastWords
+	forced    *forcedStart // nil if it has logged none
 	recent    recentRequests
 	defrag    moment // when a defragmentation began that has not ended
 }

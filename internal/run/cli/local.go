@@ -26,7 +26,7 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 	}
 
 	here := local.Look(ctx)
-	hosts := here.Clusters()
+	hosts := Clusters(ctx, here)
 	if len(hosts) == 0 {
 		return nil, "", fmt.Errorf("--local: %w", NoMember(here))
 	}
@@ -41,9 +41,34 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
 			return nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
-		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]))
+		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))
 	}
 	return file.WithClusters(clusters), found, nil
+}
+
+// Clusters returns the clusters of this host, each of which knows whether an etcd is at the default endpoint.
+func Clusters(ctx context.Context, here *host.Host) []*host.Host {
+	hosts, silent := here.Clusters(), here.MemberAt(host.DefaultSocket) == nil
+
+	// A container with its own network may be published there, by a proxy or by a rule of the firewall.
+	for _, h := range hosts {
+		if m := h.Members[0]; silent && m.OwnNetwork {
+			silent = !DefaultAnswers(ctx, strings.HasPrefix(m.Connection.Endpoint, "https:"))
+		}
+	}
+
+	for _, h := range hosts {
+		h.DefaultSilent = silent
+	}
+	return hosts
+}
+
+// Doubts returns the sentences that warn of a cluster which may not be the one that is meant, each after a space.
+func Doubts(h *host.Host) (text string) {
+	for _, d := range h.Doubts() {
+		text += " " + d.Text
+	}
+	return text
 }
 
 // NoMember says why a look at the host has found no member to use.

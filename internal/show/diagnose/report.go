@@ -91,7 +91,7 @@ type Data struct {
 func New(in Input) Report {
 	v, e := &in.View, in.View.Evidence(in.Now)
 	r := Report{
-		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second), NextFailure: v.Verdict.NextFailure(),
+		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second),
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: LocationOf(v),
 		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataOf(in), Environment: environment(in.Config),
@@ -106,6 +106,7 @@ func New(in Input) Report {
 		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
+	r.NextFailure = health.NextFailure(&v.Verdict)
 
 	r.Findings = check.Advise(health.Findings, check.Situation{
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host,

@@ -78,7 +78,7 @@ func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 	m := usual(t, staticPod)
 	m.launch("etcd --name=plain --data-dir=/run/plain", "2379")
 
-	m.expect(diagnose, 0, "default is healthy", "also has the member node-a", "etcd (process", "127.0.0.1:2379, which it needs")
+	m.expect(diagnose, 5, "cluster_not_chosen", "also has the member node-a", "etcd (process", "127.0.0.1:2379, which it needs")
 	if all := diagnoseAll(t, m.Machine); len(all) != 1 || all[0].Cluster != "default" {
 		t.Errorf("the clusters are %v", all)
 	}

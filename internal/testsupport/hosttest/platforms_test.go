@@ -193,7 +193,7 @@ func TestAContainerWithItsOwnFilesAndNetwork(t *testing.T) {
 			})
 
 			m.Run("ip address add 172.17.0.1/24 dev docker0; ip link set docker0 up")
-			m.expect(diagnose, 0, "boxed (process", "in a container", "using https://172.17.0.2:2379")
+			m.expect(diagnose, 5, "cluster_not_chosen", "boxed (process", "in a container", "using https://172.17.0.2:2379")
 		})
 	}
 }

@@ -1,0 +1,146 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// findForced works out whether the next start has --force-new-cluster. That the process has it proves nothing:
+// so it is after every recovery. defined has the settings of its definition, and inSystemd what no file shows.
+func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
+	if c.Site.Name == platform.K3s || c.Site.Name == platform.RKE2 {
+		return // A reset leaves the key in etcd's file, which the server writes anew before it starts etcd.
+	}
+
+	_, fromFile := c.Settings.ConfigFile()
+	if fromFile {
+		defined = c.Settings
+	}
+	next, running := defined.Get(host.ForceNewCluster), c.InUse().Get(host.ForceNewCluster)
+	mentioned := slices.ContainsFunc(defined.All, func(s host.Setting) bool { return s.Name == host.ForceNewCluster })
+
+	switch {
+	case next.On() && (fromFile || c.Definition != ""):
+		c.Forced = &host.Leftover{Setting: next}
+	case fromFile:
+	case inSystemd.loaded.On():
+		c.Forced = &host.Leftover{Setting: inSystemd.loaded, Keeper: host.KeptUntilReload}
+	case inSystemd.global.On() && !mentioned:
+		c.Forced = &host.Leftover{Setting: inSystemd.global, Keeper: host.KeptByManager}
+	case !running.On():
+	case c.InContainer:
+		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeptInContainer}
+	case c.Definition == "", next.Unresolved, inSystemd.unknown:
+		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeeperNotVisible}
+	}
+}
+
+// remembered is what systemd has of --force-new-cluster in its memory.
+type remembered struct {
+	global, loaded host.Setting
+	unknown        bool
+}
+
+// askSystemd looks at the variables for all units, and at the unit as it was loaded if its files are newer.
+func askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) {
+	if unit == "" || !exists("/run/systemd/system") {
+		return r
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	defer cancel()
+
+	ask := func(where string, args ...string) host.Setting {
+		out, err := system(ctx, maxFile, "systemctl", args...)
+		r.unknown = r.unknown || err != nil
+
+		var flags, environment []host.Word
+		for text := range strings.FieldsSeq(string(out)) {
+			w := host.Word{Text: strings.TrimPrefix(text, "Environment="), Origin: host.Origin{File: where}}
+			if strings.HasPrefix(strings.TrimLeft(text, "-"), host.ForceNewCluster) {
+				flags = append(flags, w)
+			} else if strings.HasPrefix(w.Text, "ETCD_FORCE_") {
+				environment = append(environment, w)
+			}
+		}
+		return host.NewSettings(flags, environment).Get(host.ForceNewCluster)
+	}
+
+	r.global = ask("systemctl show-environment", "show-environment")
+	if outdated {
+		r.loaded = ask("the unit as systemd has loaded it", "show", "--property=Environment,ExecStart", "--", unit+".service")
+	}
+	return r
+}
+
+// keep notes an option of the server. A later one replaces an earlier one.
+func (r *rancher) keep(s host.Setting) {
+	if s.Name == "etcd-arg" {
+		s.Name, s.Value, _ = strings.Cut(strings.TrimLeft(s.Value, "-"), "=")
+		s.Written, s.Value = s.Name, cmp.Or(s.Value, "true")
+	} else if s.Name == host.ForceNewCluster {
+		return // The server has no such option of its own.
+	}
+	r.once[s.Name] = s
+}
+
+// keepKey notes a key in a configuration file of the server. Without a plus, a list replaces that of an earlier file.
+func (r *rancher) keepKey(file string, key, value *yaml.Node) {
+	if key.Value == "etcd-arg" {
+		delete(r.once, host.ForceNewCluster)
+	}
+
+	name := strings.TrimSuffix(key.Value, "+")
+	for _, n := range append([]*yaml.Node{value}, value.Content...) {
+		r.keep(host.Setting{Name: name, Written: name, Value: n.Value, Form: host.Key, Origin: host.Origin{File: file, Line: n.Line}})
+	}
+}
+
+// keepFlags notes the options in the command of the server.
+func (r *rancher) keepFlags(s service) {
+	for i, w := range s.command {
+		written, _, _ := strings.Cut(w.Text, "=")
+		if name, isFlag := strings.CutPrefix(written, "--"); isFlag {
+			value := service{command: s.command[i : i+1]}.option(written)
+			if w.Text == written && name != host.ClusterReset && i+1 < len(s.command) {
+				value = s.command[i+1].Text
+			}
+			r.keep(host.Setting{Name: name, Written: written, Value: value, Origin: w.Origin})
+		}
+	}
+}
+
+// leftovers gives a member what the configuration of its server still has of a recovery.
+func (r *rancher) leftovers(c *candidate) {
+	if s := r.once[host.ForceNewCluster]; s.On() {
+		c.Forced = &host.Leftover{Setting: s}
+	}
+	if s := r.once[host.ClusterReset]; s.On() {
+		c.Resets = append(c.Resets, s)
+	}
+	if s := r.once[host.ClusterResetPath]; s.Value != "" {
+		c.Resets = append(c.Resets, s)
+	}
+}
+
+// findParkedPods finds the static pods that were stopped for a restore, and not started again.
+func (c *candidate) findParkedPods() {
+	if c.Site.Manifest == "" {
+		return
+	}
+
+	for _, pod := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
+		parked := platform.Parked + "/" + pod + ".yaml"
+		inPlace := glob(filepath.Join(filepath.Dir(c.Site.Manifest), pod+"*"))
+		if len(inPlace) == 0 && exists(parked) {
+			c.Parked = append(c.Parked, parked)
+		}
+	}
+}

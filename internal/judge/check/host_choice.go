@@ -1,0 +1,50 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// doubts returns the findings that keep a cluster from passing for another one. If it is in trouble itself,
+// they would only distract.
+func doubts(here *host.Host, e *Evidence, state cluster.HealthState) (found []Finding) {
+	for _, d := range here.Doubts() {
+		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeWhatAnswers(here, d.Stopped, e)) {
+			continue
+		}
+		found = append(found, Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text, missed: d.Stopped})
+	}
+	return found
+}
+
+// mayBeWhatAnswers reports whether a member seems stopped only because its process is hidden from us.
+func mayBeWhatAnswers(here *host.Host, m *host.Member, e *Evidence) bool {
+	in := inspect(here, m, e)
+	if len(here.Members) == 0 {
+		return in.runs() && m.AtUsualPort() || m.Settings.Partial && m.State == ""
+	}
+	return in.listed() && in.runs()
+}
+
+func chooseCluster(s *Situation, f Finding) []display.Step {
+	command := askMembers
+	if len(s.Config.Endpoints) > 0 {
+		command = "etcd-monitor diagnose --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(s.Config.Endpoints[0]))
+	}
+	for _, file := range [][2]string{{"cacert", s.Config.TLS.CAFile}, {"cert", s.Config.TLS.CertFile}, {"key", s.Config.TLS.KeyFile}} {
+		if file[1] != "" {
+			command += " --" + file[0] + "=" + display.ShellQuote(file[1])
+		}
+	}
+
+	other := display.Do("If you mean another one, see whether its container or process has ended.")
+	if f.missed != nil {
+		other = f.missed.Site.Do("If "+f.missed.Name()+" is no longer needed, remove its unit or manifest. Otherwise, see why it does not run:",
+			func(site platform.Site) []string { return slices.Concat(site.Status(), site.Log()) })
+	}
+	return []display.Step{display.Do("If you mean the cluster in this report, name it:", command), other}
+}

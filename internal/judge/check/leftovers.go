@@ -1,0 +1,202 @@
+package check
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Leftovers is about what a recovery sets for a while, and what does harm if it stays.
+const Leftovers Subject = "Left over from a recovery"
+
+// The entries on leftovers.
+const (
+	ForceNewClusterSet ID = "force_new_cluster_set"
+	NewClusterForced   ID = "new_cluster_forced"
+	ClusterResetSet    ID = "cluster_reset_set"
+	ManifestParked     ID = "manifest_parked"
+	RootCertificateSet ID = "root_certificate_set"
+)
+
+var leftovers = subject{name: Leftovers, checks: []Check{
+	{
+		ID: ForceNewClusterSet, Meaning: "The next start of a member has --force-new-cluster, which removes all other members.",
+		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
+		Steps: fixed("Remove the setting before the member starts again."),
+	},
+	{
+		ID: NewClusterForced, Meaning: "A member was started with --force-new-cluster.", Needs: inLog, Traits: Cause,
+		Runbook: "EtcdMemberDown#add-a-removed-member-again", Explains: []ID{MemberRemoved, SplitBrain, EndpointNotMember},
+		Steps: afterForcedStart,
+	},
+	{
+		ID: ClusterResetSet, Meaning: "The configuration of k3s or RKE2 has cluster-reset, or the path of a backup for it.",
+		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: whenStopped,
+		Steps: fixed("Remove the setting before the server starts again."),
+	},
+	{
+		ID: ManifestParked, Meaning: "A manifest of the control plane was moved away, as for a restore, and not moved back.",
+		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixed("When all members are restored, move it back."),
+	},
+	{
+		ID: RootCertificateSet, Meaning: "A member still has the certificate that was created to set the password of root.",
+		Needs: onHostOnly, Traits: Cause, Runbook: "tasks#the-root-password-is-lost",
+		Steps: fixed("Give the member its earlier settings for TLS and --listen-client-urls, restart it, and delete the key of that certificate."),
+	},
+}}
+
+func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
+	past := f.Severity == cluster.Info || f.over()
+	if past || s.onThisHost(f.Member) == nil {
+		steps = do("Remove --force-new-cluster from the settings of that member, or its next start does the same. "+
+			"On its host, this shows whether it is still set:", "sudo etcd-monitor diagnose")
+	}
+	if past {
+		return steps
+	}
+
+	return append(steps, display.Do("Stop the removed members if they still run, and keep a copy of their data: it may have writes that "+
+		"this member lacks. Then add them again, one at a time. On the host of each, this prints how:", "sudo etcd-monitor diagnose"))
+}
+
+// leftovers returns what a recovery has left on the member. It needs none of the other settings to be valid.
+func (in *inspection) leftovers() (found []Finding) {
+	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
+		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, mend: mend})
+	}
+	member := "Member " + in.label()
+
+	if in.Forced != nil {
+		severity, text := in.forced()
+		add(ForceNewClusterSet, severity, member+text, in.unforce())
+	}
+	if len(in.Resets) > 0 {
+		severity, text := in.resets()
+		add(ClusterResetSet, severity, member+text, in.remove(in.Resets...))
+	}
+
+	for _, file := range in.Parked {
+		back := "mv -n " + display.ShellQuote(file) + " " + display.ShellQuote(path.Dir(in.Site.Manifest))
+		add(ManifestParked, cluster.Warning, "The kubelet does not run "+path.Base(file)+", which was moved to "+path.Dir(file)+".",
+			do("When etcd works, and no member is left to restore, move it back:", back))
+	}
+	if in.Quotable() && in.hasRootCertificate() {
+		add(RootCertificateSet, cluster.Warning, member+" serves and trusts only a certificate for the user root that lasts one day, in "+
+			in.Settings.Get("trusted-ca-file").String()+". Other clients cannot connect with TLS.", nil)
+	}
+	return found
+}
+
+// forced returns what follows the member in the finding.
+func (in *inspection) forced() (cluster.Severity, string) {
+	setting := "--" + host.ForceNewCluster
+	if in.Quotable() {
+		setting = in.Forced.String()
+	}
+
+	alone := in.live != nil && len(in.list) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
+	switch {
+	case in.Forced.Keeper == host.KeeperNotVisible:
+		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +
+			"It is unknown whether its next start has that, too."
+	case alone:
+		return cluster.Warning, " is the only member, and still has " + setting + ": each start removes all others."
+	}
+	return cluster.Critical, " still has " + setting + ": its next start removes all other members, or splits the cluster."
+}
+
+func (in *inspection) unforce() []display.Step {
+	switch keeper := in.Forced.Keeper; {
+	case keeper == host.KeptByManager:
+		return do("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
+	case keeper == host.KeptUntilReload:
+		return do("Before the member starts again, let systemd read its unit:", in.Site.Reload()...)
+	case keeper == host.KeptInContainer:
+		return do("Do not restart the container, which keeps its arguments and variables. Check that its data is on a volume, " +
+			"and create it again without that setting.")
+	case keeper == host.KeeperNotVisible, in.Foreign, !in.Quotable():
+		return do("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
+	}
+	return in.remove(in.Forced.Setting)
+}
+
+func (in *inspection) remove(settings ...host.Setting) []display.Step {
+	text := "Before the member starts again, remove " + listOfSettings(settings) + "."
+	if reload := in.Site.Reload(); len(reload) > 0 && slices.ContainsFunc(settings, func(s host.Setting) bool { return s.Form != host.Key }) {
+		return do(text+" That needs no restart, only:", reload...)
+	}
+	return do(text)
+}
+
+func listOfSettings(settings []host.Setting) string {
+	var all []string
+	for _, s := range settings {
+		all = append(all, s.String())
+	}
+	return display.List(all)
+}
+
+// resets follows start in pkg/cluster/managed.go of k3s, which resets the cluster instead of starting it.
+func (in *inspection) resets() (cluster.Severity, string) {
+	does := "removes all other members and ends, or refuses to start if it has just done so"
+	switch {
+	case len(in.Resets) > 1:
+		does = "replaces the data with that backup, removes all other members, and ends"
+	case in.Resets[0].Name == host.ClusterResetPath:
+		does = "refuses to start"
+	}
+
+	text := " still has " + listOfSettings(in.Resets) + ", with which " + in.Site.Title() + " " + does + "."
+	if in.runs() {
+		return cluster.Warning, text
+	}
+	return cluster.Critical, text
+}
+
+// hasRootCertificate recognises the certificate of "The root password is lost" in docs/tasks.md.
+func (in *inspection) hasRootCertificate() bool {
+	trusted, own := in.Files["trusted-ca-file"].Certificates, in.Files["cert-file"].Certificates
+	return len(trusted) == 1 && len(own) == 1 && own[0].Equal(trusted[0]) &&
+		own[0].Subject.CommonName == "root" && own[0].NotAfter.Sub(own[0].NotBefore) <= 24*time.Hour
+}
+
+// listed reports whether a member that was not taken for one of the cluster is in its list after all.
+func (in *inspection) listed() bool {
+	own := host.Texts(in.InUse().URLs("initial-advertise-peer-urls"))
+	return in.live != nil && len(own) > 0 && slices.Contains(cluster.Listed(in.list, in.live.ID).PeerURLs, own[0])
+}
+
+// hintAtForcedStart completes the finding of a removed member whose cluster has only one left. Its own host cannot show why.
+func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
+	for i, f := range findings {
+		if f.ID == MemberRemoved && !f.over() && len(v.List) == 1 && !has(findings, NewClusterForced) {
+			findings[i].Figures = append(slices.Clip(f.Figures),
+				"Only one member is left. If that is not meant, run this command on its host first: it may have --force-new-cluster.")
+		}
+	}
+}
+
+// NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure.
+func (h Health) NextFailure(v *cluster.Verdict) string {
+	i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
+	if i < 0 || v.FailureTolerance.Or(0) < 1 {
+		return v.NextFailure()
+	}
+	return "Until that setting is known to be gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
+}
+
+// ForcedStarts returns the logs with nothing but the starts that have removed members. Unless the flag is still set,
+// these must have been running: otherwise, that was a recovery.
+func (l Logs) ForcedStarts(stillSet bool) Logs {
+	only := Logs{Members: l.Members}
+	for i, f := range l.Findings {
+		if f.ID == NewClusterForced && (f.Severity == cluster.Critical || stillSet && f.Severity == cluster.Warning) {
+			only.Findings, only.LastSeen = append(only.Findings, f), append(only.LastSeen, l.LastSeen[i])
+		}
+	}
+	return only
+}
