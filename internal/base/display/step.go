@@ -24,7 +24,7 @@ func (s Step) String() string {
 		if inWords {
 			command = strings.ToLower(words[:1]) + strings.TrimRight(words[1:], ".:")
 		} else {
-			command = "`" + command + "`"
+			command = "`" + strings.TrimPrefix(command, afterSuccess) + "`"
 		}
 
 		text, between = text+between+command, ", then "

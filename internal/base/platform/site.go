@@ -2,7 +2,6 @@ package platform
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +16,8 @@ type Site struct {
 	Unit, Manifest, DataDir string
 	// ConfigFile is etcd's --config-file, if a command can append a key to it. With one, etcd ignores all flags and variables.
 	ConfigFile string
+	// WALDir is etcd's --wal-dir, if the member is known to have one.
+	WALDir string
 }
 
 // Hint belongs to steps that are printed for an unknown platform.
@@ -54,10 +55,29 @@ func (s Site) Log() []string { return s.fill(s.Name.row().Log) }
 
 // Stop returns the commands that stop the member, and keep it stopped. Static pods beside it are
 // named without .yaml.
-func (s Site) Stop(otherPods ...string) []string { return s.fill(s.Name.row().Stop, otherPods...) }
+func (s Site) Stop(otherPods ...string) []string {
+	return slices.Concat(s.forPods(otherPods, park), s.fill(s.Name.row().Stop))
+}
 
 // Start returns the commands that undo Stop. They do not wait for the member.
-func (s Site) Start(otherPods ...string) []string { return s.fill(s.Name.row().Start, otherPods...) }
+func (s Site) Start(otherPods ...string) []string {
+	return slices.Concat(s.fill(s.Name.row().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unpark))
+}
+
+// forPods returns a command for each of these static pods, if the member is one too.
+func (s Site) forPods(pods []string, command string) (commands []string) {
+	if s.Name.row().Manifest == "" {
+		return nil
+	}
+
+	for _, pod := range pods {
+		other := Site{Name: s.Name, Manifest: path.Dir(s.manifest()) + "/" + pod + ".yaml"}
+		commands = append(commands, other.fill([]string{command})...)
+	}
+	return commands
+}
+
+func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.row().Manifest) }
 
 // StartAndWait is Start for a member that needs no other one to become ready.
 func (s Site) StartAndWait() []string {
@@ -90,23 +110,45 @@ func (s Site) Restart() []string {
 	return slices.Concat(s.Stop(), s.Start())
 }
 
-// StartForced returns the commands that start the stopped member once with --force-new-cluster, and those
-// that take the flag away when it has started.
+// StartForced is [Site.ForceNewCluster] for the member of this host, and leaves nothing to do afterwards.
+// Programs reach it through the exported benchmark.Config.
 func (s Site) StartForced() (start, afterwards []string) {
+	return s.ForceNewCluster("etcd-monitor ctl --local get any-key"), nil
+}
+
+// ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They take the flag
+// away even if the start fails. The command answers succeeds once the member serves requests.
+func (s Site) ForceNewCluster(answers string) []string {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	switch p := s.Name.row(); {
 	case p.Manifest != "":
-		return s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`}), s.Start()
+		// The kubelet reports no start, and restarts the pod when the flag is gone.
+		force := s.fill([]string{`sed 's/^\( *- \)etcd$/&\n\1--force-new-cluster/' {parked} > {manifest}`})[0]
+		return []string{
+			s.fill([]string{`sed -i --follow-symlinks '/^ *- --force-new-cluster/d' {parked}`})[0],
+			finally(s.Start()[0], force, Await(answers)),
+		}
 	case p.Unit != "" && s.ConfigFile != "":
-		// The file may have the key already, with the value false, or from an earlier attempt.
-		file := display.ShellQuote(s.ConfigFile)
-		remove := "sed -i --follow-symlinks '/^force-new-cluster:/d' " + file
-		return slices.Concat([]string{remove, "sed -i --follow-symlinks '$a force-new-cluster: true' " + file}, s.StartAndWait(), []string{remove}), nil
+		// The file may have the key already, with the value false, or from an earlier attempt. A unit of
+		// Type=simple counts as started before etcd has read the file.
+		file := quoted(s.ConfigFile)
+		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
+		force := "sed -i --follow-symlinks '$a force-new-cluster: true' " + file
+		return []string{remove, finally(remove, force, s.StartAndWait()[0], Await(answers))}
 	case p.Unit != "":
-		return slices.Concat([]string{"systemctl set-environment " + variable + "=true"}, s.StartAndWait(),
-			[]string{"systemctl unset-environment " + variable}), nil
+		return []string{finally("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
 	}
-	return []string{"# Start etcd with --force-new-cluster, and see to it that the next start does not have this flag."}, nil
+	return []string{"# Start etcd with --force-new-cluster, and see to it that the next start does not have this flag."}
+}
+
+// finally returns a command that runs undo after the others, also if they fail or are interrupted.
+func finally(undo string, commands ...string) string {
+	return "(trap " + quoted(undo+" || exit 1") + " EXIT; trap 'exit 1' HUP INT TERM; " + display.All(commands...) + ")"
+}
+
+// Await returns a command that repeats another until it succeeds, for at least a minute.
+func Await(command string) string {
+	return "(for try in $(seq 60); do " + command + " >/dev/null && exit; sleep 1; done; false)"
 }
 
 // Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.
@@ -121,7 +163,8 @@ func (s Site) Recover() (_ display.Step, ok bool) { return s.own(s.Name.row().Re
 func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, "") }
 
 func (s Site) own(step display.Step, file string) (display.Step, bool) {
-	return display.Do(step.Text, s.replace(step.Commands, "{file}", display.ShellQuote(file))...), step.Text != ""
+	commands := s.replace(step.Commands, "{file}", display.ShellQuote(file))
+	return display.Do(step.Text, display.InOrder(commands...)...), step.Text != ""
 }
 
 // Do returns a step with the commands for this site. If its platform is unknown, the released
@@ -134,13 +177,10 @@ func (s Site) Do(text string, commands func(Site) []string) display.Step {
 	return step
 }
 
-func (s Site) fill(commands []string, otherPods ...string) []string {
-	manifest := cmp.Or(s.Manifest, s.Name.row().Manifest)
-	active, parked := []string{manifest}, []string{Parked + "/" + path.Base(manifest)}
-	for _, pod := range otherPods {
-		active, parked = append(active, path.Dir(manifest)+"/"+pod+".yaml"), append(parked, Parked+"/"+pod+".yaml")
-	}
-	return s.replace(commands, "{manifest}", quoted(active...), "{parked}", quoted(parked...), "{manifests}", quoted(path.Dir(manifest)))
+func (s Site) fill(commands []string) []string {
+	manifest := s.manifest()
+	return s.replace(commands,
+		"{manifest}", quoted(manifest), "{parked}", quoted(Parked+"/"+path.Base(manifest)), "{manifests}", quoted(path.Dir(manifest)))
 }
 
 // replace fills in all names in one pass, so that a path with braces stays what it is.
@@ -153,24 +193,12 @@ func (s Site) replace(commands []string, more ...string) (filled []string) {
 		root, rootFlag = usual, ""
 	}
 
-	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{db}", quoted(root+"/server/db"), "{root}", rootFlag)...)
+	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{root}", rootFlag,
+		"{db}", quoted(root+"/server/db"), "{unused}", display.All(Unused(root+inRancher)))...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}
 	return filled
 }
 
-func quoted(words ...string) string {
-	all := make([]string, len(words))
-	for i, word := range words {
-		all[i] = display.ShellQuote(word)
-	}
-	return strings.Join(all, " ")
-}
-
-// MoveAway returns the command that empties a data directory. The old data get a new directory each
-// time, so that a second attempt neither fails nor replaces those of the first.
-func MoveAway(dataDir string) string {
-	data, old := display.ShellQuote(dataDir+"/member"), display.ShellQuote(dataDir+".old.XXXX")
-	return fmt.Sprintf(`[ ! -e %s ] || mv %s "$(mktemp -d %s)"`, data, data, old)
-}
+func quoted(word string) string { return display.ShellQuote(word) }

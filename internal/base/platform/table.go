@@ -13,6 +13,12 @@ const UsualDataDir = "/var/lib/etcd"
 // Parked is where manifests are kept while their pods must not run.
 const Parked = "/root"
 
+// A manifest may be parked already, by an attempt that failed later.
+const (
+	park   = "[ ! -e {manifest} ] || mv {manifest} " + Parked
+	unpark = "mv {parked} {manifests}"
+)
+
 const findOnHost = "sudo etcd-monitor diagnose"
 
 // unknown has only what is right everywhere.
@@ -37,8 +43,8 @@ var table = []Platform{
 		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: "/etc/kubernetes/manifests/etcd.yaml", DataDir: UsualDataDir,
 		Recognised: "a static pod that runs etcd", sign: regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
 		Status: []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
-		Stop:  []string{"mv {manifest} " + Parked, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
-		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
+		Stop:  []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Start: []string{unpark}, Resume: byKubelet,
 		Renew:     []string{"kubeadm certs renew all"},
 		Configure: "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
 	},
@@ -94,7 +100,7 @@ var table = []Platform{
 		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot one node after the other.",
 		Restore: display.Do("Reset every control-plane node, which erases all of its /var, with its local volumes. "+
 			"When the service etcd is Preparing on all of them, restore on one:",
-			talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
+			"etcd-monitor ctl snapshot status {file}", talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
 		Recover: display.Do("Copy the database of a member that is left. Reset every control-plane node, which erases all of its /var, "+
 			"with its local volumes. When the service etcd is Preparing on all of them, restore on one:",
 			"talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
@@ -107,8 +113,8 @@ var table = []Platform{
 		Recognised: "the static pod in the namespace openshift-etcd",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Status:     []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
-		Stop:  []string{"mv {manifest} " + Parked, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
-		Start: []string{"mv {parked} {manifests}"}, Resume: byKubelet,
+		Stop:  []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
+		Start: []string{unpark}, Resume: byKubelet,
 		Configure: "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
 		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+
 			"of the same cluster and patch release, in one directory:", "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
@@ -169,11 +175,12 @@ func rancher(own Platform) Platform {
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 
+	const moveAway = `{unused} && { [ ! -e {db} ] || mv {db} "$(mktemp -d {db}.old.XXXX)"; }`
 	reset := func(text, flags string) display.Step {
 		commands := append([]string{"# On every server:"}, p.Stop...)
 		return display.Do(text, append(commands,
 			"# On one, whose configuration must not have the key server:", strings.TrimSpace(name+" server{root} --cluster-reset "+flags), "systemctl start {unit}",
-			"# On the others:", `mv {db} "$(mktemp -d {db}.old.XXXX)"`, "systemctl start {unit}")...)
+			"# On the others:", moveAway, "systemctl start {unit}")...)
 	}
 
 	// With S3 in its configuration, the server would look for the file in the bucket.
@@ -182,6 +189,6 @@ func rancher(own Platform) Platform {
 	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "")
 	p.Replace = display.Do("Delete its node on a server that works. Then move its data away and start it, with the address of another server "+
 		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
-		`mv {db} "$(mktemp -d {db}.old.XXXX)"`, "systemctl start {unit}")...)
+		moveAway, "systemctl start {unit}")...)
 	return p
 }

@@ -44,13 +44,12 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		if _, err := t.config(ctx); err != nil {
 			return err
 		}
-		site, err := t.site(ctx, slices.Concat(q.directories, q.backups, []string{dataDir(platform.Site{})})...)
+		site, err := t.site(ctx, dataDir, slices.Concat(q.directories, q.backups)...)
 		if err != nil {
 			return err
 		}
 
-		q.dataDir = dataDir(site)
-		site.DataDir = q.dataDir
+		q.dataDir = site.DataDir
 		return q.run(ctx, site, stdout, stderr)
 	}
 }
@@ -90,7 +89,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 }
 
 func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: site}
+	request := recovery.Request{Site: site, PlanID: newPlanID()}
 	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
 		return none, err
 	}
@@ -101,7 +100,7 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 		return none, err
 	}
 
-	files, err := recovery.Open(ctx, q.directories, q.backups)
+	files, err := recovery.Open(ctx, site, q.directories, q.backups)
 	if err != nil {
 		return none, err
 	}

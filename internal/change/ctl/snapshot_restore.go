@@ -39,13 +39,12 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("kubernetes", "Whether the cluster belongs to Kubernetes, whose clients must be made aware of the restore: yes, no, or auto to detect it by its keys.").
 		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
-		site, err := t.site(ctx, s.file, dataDir(platform.Site{}))
+		site, err := t.site(ctx, dataDir, s.file)
 		if err != nil {
 			return err
 		}
 
-		s.dataDir = dataDir(site)
-		site.DataDir = s.dataDir
+		s.dataDir = site.DataDir
 		return s.run(ctx, site, stdout, stderr)
 	}
 }
@@ -131,7 +130,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.bump(contents, stderr),
+		Bump: s.bump(contents, stderr), PlanID: newPlanID(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.Outside()

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
@@ -111,19 +114,35 @@ func formatSteps(site platform.Site, steps []display.Step) string {
 		b.WriteString(comment(caveat))
 	}
 	b.WriteString(comment("If etcd runs with --wal-dir, first stop it, move that log to member/wal in its data directory, and remove the flag.\n" +
-		"Run one command at a time, and do not continue if one fails."))
+		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing."))
 
 	for i, s := range steps {
+		lines := s.Commands
+		if hasCommand(s) && slices.ContainsFunc(steps[:i], hasCommand) {
+			lines = append([]string{afterEarlierSteps}, lines...)
+		}
+
 		b.WriteString("\n" + comment(fmt.Sprintf("%d. %s", i+1, s.Text)))
-		for _, command := range s.Commands {
+		for _, command := range display.InOrder(lines...) {
 			b.WriteString(command + "\n")
 		}
 	}
 	return b.String()
 }
 
-// site returns what starts the members. The paths that a command was given are clues to it.
-func (t *target) site(ctx context.Context, paths ...string) (platform.Site, error) {
+// afterEarlierSteps passes on the failure of an earlier step. It has a message, because the command that
+// failed may also be one that the operator has typed in between.
+var afterEarlierSteps = display.Require("[ $? = 0 ]", "Skipped, because the last command failed. To run this step anyway, first enter: true")
+
+func hasCommand(s display.Step) bool {
+	return slices.ContainsFunc(s.Commands, func(command string) bool { return !display.InWords(command) })
+}
+
+// newPlanID returns what tells the steps that are printed now from earlier ones.
+func newPlanID() string { return time.Now().UTC().Format("20060102T150405.000Z") }
+
+// site returns what starts the members, with their data directory. The paths that a command was given are clues to it.
+func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, paths ...string) (platform.Site, error) {
 	c, err := t.configured(ctx)
 	if err != nil && t.local {
 		return platform.Site{}, err
@@ -133,10 +152,43 @@ func (t *target) site(ctx context.Context, paths ...string) (platform.Site, erro
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
-	if t.output == "json" { // A guess would change the data directory in commands that scripts run unread.
-		return c.Site, nil
+	site := c.Site
+	if t.output != "json" { // A guess would change the data directory in commands that scripts run unread.
+		site = c.SiteOf(append(paths, dataDir(platform.Site{}), t.cacert, t.cert)...)
 	}
-	return c.SiteOf(append(paths, t.cacert, t.cert)...), nil
+	site.DataDir = dataDir(site)
+
+	// What this host shows takes precedence over a guess, but not over the user's choice.
+	if here, ok := siteOfDirectory(ctx, site.DataDir); ok && (c.Site.Name == "" || c.Site.Name == here.Name) {
+		here.Name, here.DataDir = cmp.Or(here.Name, site.Name), site.DataDir
+		return here, nil
+	}
+	return site, nil
+}
+
+// siteOfDirectory returns what runs etcd on a data directory of this host. A member that should run
+// takes precedence over a definition that was left behind.
+func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, found bool) {
+	for _, m := range local.Look(ctx).Members {
+		if m.Foreign || m.Site.DataDir == "" || resolved(m.Site.DataDir) != resolved(dataDir) {
+			continue
+		}
+		if !found || m.Wanted {
+			site, found = m.Site, true
+		}
+	}
+	return site, found
+}
+
+// resolved returns the absolute path of a directory, and follows its links if it exists.
+func resolved(dir string) string {
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	if target, err := filepath.EvalSymlinks(dir); err == nil {
+		return target
+	}
+	return dir
 }
 
 // addDataDir adds the flag for the members' data directory. The result returns its value, which is that of

@@ -3,6 +3,8 @@ package ctl
 import (
 	"io"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
 // Scripts read the JSON, and were written when the default data directory depended on no other argument.
@@ -15,7 +17,7 @@ func TestJSONTakesNoDataDirectoryFromAGuess(t *testing.T) {
 		{"simple", "", ofK3s},
 	} {
 		target := &target{output: c.output, platform: c.platform, stderr: io.Discard}
-		site, err := target.site(t.Context(), backup)
+		site, err := target.site(t.Context(), platform.Site.Data, backup)
 		if err != nil || site.Data() != c.want {
 			t.Errorf("%s with --platform=%q: %s, %v; want %s", c.output, c.platform, site.Data(), err, c.want)
 		}

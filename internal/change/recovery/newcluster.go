@@ -2,7 +2,7 @@ package recovery
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -13,18 +13,23 @@ import (
 
 // startAsUsual adds the steps for a member that is a cluster of its own already.
 func (p *planner) startAsUsual(check ops.ManualStep) {
-	note, place := p.placeDirectory()
+	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
-		"Do not use --force-new-cluster, which would drop the last writes in its log." + note
-	p.Steps = append(p.Steps, ops.Restart(text, append(place, p.keepCopy())), check)
+		"Do not use --force-new-cluster, which can drop the last writes in its log." + note
+	p.Steps = append(p.Steps, p.onSurvivor(text, place, platform.Site.StartAndWait), check)
 }
 
 // forceNewCluster adds the steps that start the chosen member from its log.
 func (p *planner) forceNewCluster(check ops.ManualStep) {
-	note, place := p.placeDirectory()
+	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data. " +
-		"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own." + note
-	p.Steps = append(p.Steps, ops.ForceNewCluster(text, append(place, p.keepCopy()), check)...)
+		"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own." + note +
+		" If etcd reads its flags from a file (--config-file), it ignores variables, " +
+		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it. " +
+		"If the start fails, the flag must go all the same: at a later start, it would split the cluster."
+
+	start := func(site platform.Site) []string { return site.ForceNewCluster(check.Commands[0]) }
+	p.Steps = append(p.Steps, p.onSurvivor(text, place, start), check)
 }
 
 // restoreNewCluster adds the steps that start the chosen member from its database.
@@ -44,13 +49,58 @@ func (p *planner) restoreNewCluster(self backup.Member, check ops.ManualStep) {
 	text := "On " + s.Member + ", restore the member's own database. It then forms a cluster of its own with new IDs, " +
 		"and the old data stays beside the data directory. Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
 
-	p.Steps = append(p.Steps, ops.Restart(text, append(place, restore.Replacing(self)...)), check)
+	p.Steps = append(p.Steps, p.onSurvivor(text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
+}
+
+// onOthers returns the step that keeps all members but the chosen one from running with their old data.
+func (p *planner) onOthers() ops.ManualStep {
+	name := p.chosen.Member
+	text := "On every other machine of the cluster than that of " + name + ", and NOT on that one, stop etcd and move any data away. " +
+		"Lost machines must never start etcd again with their old data."
+	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
+
+	return ops.OnPlatform(text, func(site platform.Site) []string {
+		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isOther, p.stillLost()}, site.Stop(),
+			[]string{platform.MoveAway(p.DataDir), p.mark().Set()})
+	})
+}
+
+// onSurvivor returns a step that stops the chosen member, changes its data, and starts it. It runs only once, and only
+// where that data is: anywhere else, it would start a second cluster, with older data or none.
+func (p *planner) onSurvivor(text string, change []string, start func(platform.Site) []string) ops.ManualStep {
+	isHere := p.hasChosenData()
+	if p.comparedElsewhere() {
+		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
+	}
+	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
+
+	return ops.OnPlatform(text, func(site platform.Site) []string {
+		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isHere, p.stillLost()}, site.Stop(),
+			[]string{platform.Unused(p.DataDir)}, change, []string{p.mark().Set()}, start(site))
+	})
+}
+
+// stillLost returns a command that fails if the member of this machine runs, and the cluster works again. On a
+// machine that lacks etcd-monitor or the credentials, it cannot find that out, and succeeds.
+func (p *planner) stillLost() string {
+	read := p.Facts.Ctl(nil) + " get any-key </dev/null >/dev/null 2>&1"
+	return display.Require(platform.Unlocked(p.DataDir)+" || ! "+read, "The cluster has a quorum, and needs no recovery.")
+}
+
+func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.PlanID) }
+
+// hasChosenData returns the condition that the data directory of a machine is that of the chosen member.
+func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, uint64(p.chosen.id)) }
+
+// comparedElsewhere reports whether the chosen source is another directory than the one from which etcd starts.
+func (p *planner) comparedElsewhere() bool {
+	return p.chosen.dir != nil && p.chosen.dir.Path != p.DataDir+"/member"
 }
 
 // placeDirectory returns the commands that make the member start from the directory that was compared.
 // The machine's own may be gone, or etcd may have created an empty one in its place.
 func (p *planner) placeDirectory() (note string, commands []string) {
-	if p.chosen.dir == nil || p.chosen.dir.Path == p.DataDir+"/member" {
+	if !p.comparedElsewhere() {
 		return "", nil
 	}
 
@@ -60,12 +110,12 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 		"rm -rf " + copied,
 		"cp -a -L " + from + " " + copied,
 		"chown -R --reference=" + dir + " " + copied,
-		"{ " + platform.MoveAway(p.DataDir) + "; }",
-		"mv " + copied + " " + member,
+		platform.MoveAway(p.DataDir),
+		"mv -T " + copied + " " + member,
 	}
 	commands = []string{
 		fmt.Sprintf("[ -d %[1]s ] || { mkdir -p -m 700 %[1]s && chown --reference=%[2]s %[1]s; }", dir, from),
-		fmt.Sprintf("if [ -e %[1]s ] && ! [ %[1]s -ef %[2]s ]; then %[3]s; fi", from, member, strings.Join(chain, " && ")),
+		fmt.Sprintf("if [ -e %[1]s ] && ! [ %[1]s -ef %[2]s ]; then %[3]s; fi", from, member, display.All(chain...)),
 	}
 
 	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is later. "+

@@ -45,7 +45,8 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 
 	return site.Do(text, func(site platform.Site) []string {
 		dir := display.ShellQuote(site.Data())
-		return slices.Concat(site.Stop(), []string{"etcdutl defrag --data-dir=" + dir, "chown -R --reference=" + dir + " " + dir}, site.StartAndWait())
+		shrink := []string{platform.Unused(site.Data()), "etcdutl defrag --data-dir=" + dir, "chown -R --reference=" + dir + " " + dir}
+		return display.InOrder(slices.Concat(site.Stop(), shrink, site.StartAndWait())...)
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -22,7 +23,8 @@ import (
 // hold with a plain client and by searching files, so it shares no mistake with the product.
 type disaster struct {
 	*Site
-	random *rand.Rand
+	random   *rand.Rand
+	platform platform.Name
 
 	writes  []change // those that etcd has acknowledged, in order
 	backups []string

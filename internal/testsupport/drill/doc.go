@@ -17,5 +17,5 @@
 // A drill changes in a command only what its reader would change: the example addresses
 // (10.0.0.1 to 10.0.0.3 are the machines of m1 to m3), paths such as /var/lib/etcd, and
 // placeholders such as MEMBER_ID. It answers questions at a terminal. etcdctl and etcdutl are
-// those of the cluster's release. Only systemd and the kubelet are stood in for.
+// those of the cluster's release. Only systemd, the kubelet and Compose are stood in for.
 package drill

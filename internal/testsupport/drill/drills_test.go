@@ -10,7 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-var all = slices.Concat(memberDrills, quorumDrills, networkDrills, serviceDrills, corruptDrills, spaceDrills, backupDrills, deletionDrills, taskDrills)
+var all = slices.Concat(memberDrills, quorumDrills, networkDrills, serviceDrills, corruptDrills, spaceDrills,
+	backupDrills, deletionDrills, taskDrills, carelessDrills)
 
 func TestMain(m *testing.M) {
 	etcdtest.Main()

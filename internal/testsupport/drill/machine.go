@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -68,7 +69,8 @@ func (m *Machine) Lead() {
 }
 
 // example matches what a reader has to replace: an address, or an absolute path.
-var example = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|(^|[\s='"])(/(?:etc|var|srv|mnt|usr/local)/[\w./-]*)`)
+var example = regexp.MustCompile(`(https://)?10\.0\.0\.(\d)(?:([: ])(2379|2380))?|` +
+	`(^|[\s='"])(/(?:etc|var|srv|mnt|usr/local)/[\w./-]*|` + platform.Parked + `\b[\w./-]*)`)
 
 // adapt replaces the placeholders and the examples in a text by the values of the site. No path
 // that remains leads to the files of the machine that runs the test.
@@ -114,6 +116,8 @@ func (m *Machine) realPath(path string) string {
 		return path
 	case strings.HasPrefix(path, dataDir):
 		return m.DataDir() + strings.TrimPrefix(path, dataDir)
+	case strings.HasPrefix(path, manifests), strings.HasPrefix(path, platform.Parked):
+		return filepath.Join(m.site.Dir, "host-"+m.Name(), path)
 	case path == pki+"ca.crt" && c.CA() != nil:
 		return c.CA().File
 	case path == pki+"server.crt" && c.CA() != nil:

@@ -250,18 +250,30 @@ var (
 	addedMember  = regexp.MustCompile(` member add m(\d) `)
 )
 
+// byHand replaces what a plan has only in words by what an operator does.
+var byHand = strings.NewReplacer(
+	"\n# Stop etcd,", "\nsystemctl stop etcd #",
+	"\n# Start etcd.", "\nsystemctl start --no-block etcd",
+	"\n# Start etcd with --force-new-cluster,", "\nsystemctl set-environment ETCD_FORCE_NEW_CLUSTER=true\nsystemctl start etcd\n"+
+		"systemctl unset-environment ETCD_FORCE_NEW_CLUSTER #",
+)
+
+// originOf returns the machine of a plan's survivor, or else that of m1.
+func originOf(s *Site, printed string) *Machine {
+	if named := survivor.FindStringSubmatch(printed); named != nil {
+		return s.Machine(int(named[1][0] - '0'))
+	}
+	return s.Machine(1)
+}
+
 // carryOut runs the steps that `repair quorum` or `snapshot restore` has printed, each on the
-// machines that its text names. It returns the machine of the survivor, or else that of m1.
-func carryOut(s *Site, printed string) (origin *Machine) {
+// machines that its text names, and each line in a shell of its own.
+func carryOut(s *Site, printed string) {
 	s.T.Helper()
 	numbered := func(match []string) *Machine { return s.Machine(int(match[1][0] - '0')) }
+	origin := originOf(s, printed)
 
-	origin = s.Machine(1)
-	if named := survivor.FindStringSubmatch(printed); named != nil {
-		origin = numbered(named)
-	}
-
-	for _, step := range Steps(printed) {
+	for _, step := range Steps(byHand.Replace(printed)) {
 		machines := []*Machine{origin}
 		switch named := namedMachine.FindStringSubmatch(step.Text); {
 		case named != nil:
@@ -274,13 +286,16 @@ func carryOut(s *Site, printed string) (origin *Machine) {
 
 		for _, m := range machines {
 			for _, command := range step.Commands {
-				if added := addedMember.FindStringSubmatch(command); added != nil {
+				switch added := addedMember.FindStringSubmatch(command); {
+				case added != nil:
 					numbered(added).Join(command, "systemctl start etcd")
-				} else {
+				case strings.HasPrefix(step.Text, "Check"): // A container may still be starting.
+					m.Repeat(command)
+				default:
 					m.Run(command)
 				}
 			}
+			etcdtest.OK(s.T, s.systemd.kubelet.sync(s.T.Context(), m))
 		}
 	}
-	return origin
 }

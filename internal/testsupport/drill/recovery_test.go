@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,12 +13,13 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestRecoveries gives repair quorum what a random disaster has left, and runs its steps as printed.
-// Every write that a source held must be back, or the plan must have named it.
+// TestRecoveries gives repair quorum what a random disaster has left, and runs its steps, mostly
+// without care. Every write that a source held must be back, or the plan must have named it.
 func TestRecoveries(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -33,7 +35,8 @@ func recoveries(t *testing.T, cases int) {
 	releases := append([]string{"3.4"}, Releases...)
 	for n := range cases {
 		release := releases[n%len(releases)]
-		t.Run(fmt.Sprintf("%d on %s", n, release), func(t *testing.T) {
+		on := runnable[(n+n/len(releases))%len(runnable)]
+		t.Run(fmt.Sprintf("%d on %s with %s", n, release, cmp.Or(on, "no platform")), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(suite.Seed(t), uint64(n)))
 
@@ -43,13 +46,23 @@ func recoveries(t *testing.T, cases int) {
 					ExtraFlags: oneOf(random, nil, []string{"--snapshot-count=10"}),
 				},
 				Run: func(s *Site) {
-					d := &disaster{Site: s, random: random, fates: map[int]fate{}}
+					d := &disaster{Site: s, random: random, fates: map[int]fate{}, platform: on}
 					d.live()
 					d.loseQuorum()
 					d.salvage()
 
+					if on == platform.Kubeadm {
+						s.RunKubelets()
+					}
+
 					plan := d.plan()
-					d.judge(plan, carryOut(s, plan))
+					if n%5 == 4 {
+						carryOut(s, plan)
+					} else {
+						plan = d.recoverCarelessly(plan)
+					}
+					d.judge(plan, originOf(s, plan))
+					d.pasteAgain(plan)
 				},
 			}.Perform(t, release)
 		})
@@ -58,6 +71,8 @@ func recoveries(t *testing.T, cases int) {
 
 // plan returns what repair quorum prints. If it leaves the choice to the operator, that takes the first.
 func (d *disaster) plan() string {
+	d.Machine(1).Run("export ETCD_MONITOR_PLATFORM=" + string(d.platform))
+
 	var endpoints []string
 	for _, m := range d.Machines() {
 		endpoints = append(endpoints, m.ClientURL())
@@ -73,7 +88,13 @@ func (d *disaster) plan() string {
 		d.Shows(refusal, "truncated", "--use=")
 		command = Printed(refusal)[0]
 	}
-	return d.Machine(1).Run(forAll(command))
+
+	// A replay in place needs the old machines, which the story may have lost.
+	plan := d.Machine(1).Run(forAll(command))
+	if use := regexp.MustCompile(`again with( --use=.*)`).FindStringSubmatch(plan); use != nil {
+		return d.Machine(1).Run(forAll(command + use[1]))
+	}
+	return plan
 }
 
 var promisedRevision = regexp.MustCompile(`accepted after revision (\d+)`)

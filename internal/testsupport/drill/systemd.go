@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-// standIns defines the commands of systemd and the kubelet in the shell. systemctl asks the test,
+// standIns defines the commands of systemd, the kubelet and Compose in the shell. systemctl asks the test,
 // which owns the processes. The others must not reach a real node or cluster.
 const standIns = `
 systemctl() {
@@ -27,7 +27,11 @@ systemctl() {
 	return "${answer%% *}"
 }
 journalctl() { tail -n 300 "$DRILL_LOG"; }
-crictl() { echo "there are no containers on this machine" >&2; return 1; }
+crictl() {
+	[[ $1$2 != ps-q ]] || { systemctl sync-pods > /dev/null; return; }
+	echo "there are no containers on this machine" >&2; return 1
+}
+docker() { if [[ $2 == up ]]; then systemctl start --no-block etcd; else systemctl "$2" etcd; fi; }
 kubectl() { crictl; }
 kubeadm() { crictl; }
 `
@@ -36,6 +40,7 @@ kubeadm() { crictl; }
 type systemd struct {
 	site    *Site
 	address string
+	kubelet kubelet
 
 	mu      sync.Mutex                    // guards the fields below
 	flags   map[*etcdtest.Member][]string // what the operator has added to the unit of etcd
@@ -117,6 +122,8 @@ func (d *systemd) systemctl(m *Machine, args string) error {
 	case "unset-environment ETCD_FORCE_NEW_CLUSTER":
 		d.setEnvironment(m)
 		return nil
+	case "sync-pods":
+		return d.kubelet.sync(ctx, m)
 	case "daemon-reload":
 		return nil
 	}

@@ -127,6 +127,12 @@ var taskDrills = []Drill{{
 		m3.Inspect("tasks#the-data-directory-is-large", "snap/db", ".wal", leftover)
 
 		m3.Run("mkdir /srv/")
+
+		// Without the step that is only in words, etcd starts from the old directory, which must still have the data.
+		m3.Refused(strings.Join(s.Commands("tasks#move-the-data-directory"), "\n"))
+		s.Recovered(3)
+		m3.Run("rm -r /srv/etcd")
+
 		m3.Configure("--data-dir=" + m3.realPath("/srv/etcd"))
 		m3.Follow("tasks#move-the-data-directory")
 		s.Recovered(3)

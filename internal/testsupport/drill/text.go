@@ -47,7 +47,7 @@ func sections(page string) []section {
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
 // split returns the commands of a script. A command is a line, unless it is continued with a
-// backslash or a pipe, or defines a function.
+// backslash, a pipe or &&, or defines a function.
 func split(script string) []string {
 	var commands []string
 	var open string
@@ -58,7 +58,7 @@ func split(script string) []string {
 		}
 
 		open += line + "\n"
-		continued := strings.HasSuffix(line, `\`) || strings.HasSuffix(line, "|")
+		continued := strings.HasSuffix(line, `\`) || strings.HasSuffix(line, "|") || strings.HasSuffix(line, "&&")
 		inFunction := functionHead.MatchString(open) && !strings.HasSuffix(line, "}")
 		if !continued && !inFunction {
 			commands = append(commands, strings.TrimSpace(open))
@@ -68,7 +68,7 @@ func split(script string) []string {
 	return commands
 }
 
-var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?((?:export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
+var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?((?:\[ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
 
 // Printed returns the lines of an output that are commands, in their order.
 func Printed(output string) []string {

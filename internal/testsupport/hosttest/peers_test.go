@@ -66,11 +66,11 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 
 	for _, command := range d.first().Steps[0].Commands {
 		switch {
-		case strings.HasPrefix(command, "systemctl start"):
+		case strings.Contains(command, "systemctl start"):
 			m.joins()
-		case strings.HasPrefix(command, "etcd-monitor"):
-			m.Run(command + " --yes >/run/replace 2>&1 &")
-		case !strings.HasPrefix(command, "systemctl"):
+		case strings.Contains(command, "&& etcd-monitor"):
+			m.Run("(" + command + " --yes) >/run/replace 2>&1 &")
+		case !strings.Contains(command, "systemctl"):
 			m.Run(command)
 		}
 	}
@@ -136,16 +136,8 @@ func TestTheLastMemberRecovers(t *testing.T) {
 	plan := m.expect(repair, 0, "!ETCD_FORCE_NEW_CLUSTER", "If the start fails")
 	_, step, _ := strings.Cut(plan, "On node-a, keep a copy")
 	step, _, _ = strings.Cut(step, "\n\n")
-	for _, command := range strings.Split(step, "\n")[1:] {
-		switch command {
-		case "systemctl stop etcd":
-			m.stop()
-		case "systemctl start etcd":
-			m.comesUp()
-		default:
-			m.Run(command)
-		}
-	}
+	m.installSystemctl()
+	m.Run("#" + step)
 
 	m.expect("etcd-monitor ctl --local put new yes && etcd-monitor ctl --local get kept", 0, "kept\nyes\n")
 	m.expect("cat /etc/etcd.yml", 0, "!force-new-cluster")

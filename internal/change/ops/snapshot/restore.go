@@ -38,6 +38,8 @@ type Restore struct {
 	Unpack string
 	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
 	CopyTo string
+	// PlanID tells these steps from all that were printed before; see [platform.Mark].
+	PlanID string
 }
 
 // WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
@@ -63,49 +65,85 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 		r.File = outside
 	}
 
-	stop, start := "On the machine of every member, stop etcd and move any old data away.", "On every machine, start etcd. "
+	for i := range r.Members {
+		steps = append(steps, r.prepare(i))
+	}
+	return append(steps, r.switchOver()...), nil
+}
+
+// prepare returns the step that restores a member beside its old data, which still serves if that fails.
+func (r Restore) prepare(i int) ops.ManualStep {
+	m := r.Members[i]
+	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. The old data stays in place.",
+		m.Name, strings.Join(m.PeerURLs, " "), r.File)
+	if i == 0 {
+		text += " " + WhereEtcdutlIs
+	}
+
+	return ops.OnPlatform(text, func(site platform.Site) []string {
+		commands := append(site.LogInPlace(), r.mark().Absent())
+		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
+			commands = slices.Concat(site.Stop(), commands, []string{platform.Unused(r.DataDir)})
+		}
+
+		// If a machine gets the steps of two members, it is unknown which of them it runs.
+		if len(r.Members) > 1 {
+			onlyThis := fmt.Sprintf("! grep -qsvx %d %s || ! rm -r %s", i+1, r.ready(), r.stage(""))
+			commands = append(commands, display.Require(onlyThis, "This machine got the steps of two members. Run only its own."))
+		}
+		return append(commands, "rm -rf "+r.stage(""), display.All(r.staging(m), fmt.Sprintf("echo %d > %s", i+1, r.ready())))
+	})
+}
+
+// switchOver returns the steps that start all members from what [Restore.prepare] has left.
+func (r Restore) switchOver() []ops.ManualStep {
+	stop := "On the machine of every member, stop etcd, move any old data away, and put the restored data in its place."
+	start := "On every machine, start etcd once all have done the step before. "
 	var pods []string
 	if r.Bump {
 		pods = append(pods, "kube-apiserver")
-		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), and its encryption configuration if it had one: the backup has none of them. " +
-			"Stop all API servers of Kubernetes. " + stop
+		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
+			"and its encryption configuration if it had one: the backup has none of them. Stop all API servers of Kubernetes. " + stop
 		start += "Then start the API servers, and restart controllers, schedulers and kubelets."
 	} else {
 		start += "Then restart programs that watch keys, in case revisions went back. " +
 			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
 	}
-	steps = append(steps, ops.Stop(stop, r.DataDir, pods...))
 
-	for i, m := range r.Members {
-		text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there.",
-			m.Name, strings.Join(m.PeerURLs, " "), r.File)
-		if i == 0 {
-			text += " " + WhereEtcdutlIs
-		}
-		steps = append(steps, ops.ManualStep{Text: text, Commands: r.staged(m)})
+	isReady := "[ -s " + r.ready() + " ]"
+	return []ops.ManualStep{
+		ops.OnPlatform(stop, func(site platform.Site) []string {
+			check := display.Require(isReady, "No restored data is waiting on this machine.")
+			return slices.Concat([]string{check}, site.Stop(pods...), []string{display.All(isReady, r.swap(), r.mark().Set())})
+		}),
+		ops.OnPlatform(start, func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
 	}
-	return append(steps, ops.Start(start, pods...)), nil
 }
 
 // Replacing returns the commands that restore one member while its old data is still in place.
 // That moves only if the restore has succeeded.
 func (r Restore) Replacing(m backup.Member) []string {
-	return r.staged(m, "{ "+platform.MoveAway(r.DataDir)+"; }")
+	return []string{"rm -rf " + r.stage(""), display.All(r.staging(m), r.swap())}
 }
 
-// staged returns the commands that restore a member below its data directory, run makeRoom, and move
-// the result up. etcdutl refuses a directory that has anything in it, such as the lost+found of a
-// mount point, or the backup itself.
-func (r Restore) staged(m backup.Member, makeRoom ...string) []string {
-	stage := r.DataDir + "/member.restoring"
-	dir, quoted := display.ShellQuote(r.DataDir), display.ShellQuote(stage)
+// stageDir is where a member is restored, below its data directory. etcdutl refuses a directory that has
+// anything in it, such as the lost+found of a mount point, or the backup itself.
+const stageDir = "/member.restoring"
 
-	chain := slices.Concat(
-		[]string{r.command(m, stage), "chown -R --reference=" + dir + " " + quoted},
-		makeRoom,
-		[]string{"mv " + display.ShellQuote(stage+"/member") + " " + dir, "rmdir " + quoted},
-	)
-	return []string{"rm -rf " + quoted, strings.Join(chain, " && ")}
+// stage returns a path in stageDir, quoted for a shell.
+func (r Restore) stage(name string) string { return display.ShellQuote(r.DataDir + stageDir + name) }
+
+// ready returns the file that has the number of the member once it is completely restored.
+func (r Restore) ready() string { return r.stage("/ready." + r.PlanID) }
+
+func (r Restore) mark() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
+
+func (r Restore) staging(m backup.Member) string {
+	return display.All(r.command(m, r.DataDir+stageDir), "chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stage(""))
+}
+
+func (r Restore) swap() string {
+	return display.All(platform.MoveAway(r.DataDir), "mv "+r.stage("/member")+" "+display.ShellQuote(r.DataDir), "rm -r "+r.stage(""))
 }
 
 // Commands returns the etcdutl command with which each member creates its data

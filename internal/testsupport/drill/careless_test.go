@@ -1,0 +1,140 @@
+package drill
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+)
+
+// runnable has one platform for each way to stop and start etcd that a drill can stand in for, and none.
+var runnable = []platform.Name{platform.Systemd, "", platform.Kubeadm, platform.Compose}
+
+var planID = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z`)
+
+// recoverCarelessly pastes the whole plan on each machine, without what is only in words. Unless that was enough, it
+// then follows a new print of the plan. It returns the one that has worked.
+func (d *disaster) recoverCarelessly(plan string) string {
+	machines := d.newMembers(plan)
+	d.random.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
+
+	done := true
+	for _, m := range machines {
+		done = d.paste(m, plan) && m.Running() && done
+	}
+	if done {
+		return plan
+	}
+
+	plan = planID.ReplaceAllString(plan, "${0}-again")
+	carryOut(d.Site, plan)
+	return plan
+}
+
+// pasteAgain writes to the recovered cluster. It then pastes the plan and each of its steps for machines
+// everywhere, also where etcd was stopped by hand. The write must outlast that, and a restart.
+func (d *disaster) pasteAgain(plan string) {
+	machines := d.newMembers(plan)
+	machines[0].Repeat("ETCDCTL_ENDPOINTS=" + machines[0].ClientURL() + " etcdctl put /afterwards acknowledged")
+
+	for _, m := range machines {
+		d.paste(m, plan)
+	}
+	for _, m := range machines {
+		m.Crash()
+		for _, step := range Steps(plan) {
+			if strings.HasPrefix(step.Text, "On ") {
+				d.paste(m, strings.Join(step.Commands, "\n"))
+			}
+		}
+	}
+
+	for _, m := range machines {
+		m.Run("systemctl start --no-block etcd")
+	}
+	d.Recovered(len(machines))
+	for _, m := range machines {
+		d.Shows(m.Repeat("ETCDCTL_ENDPOINTS="+m.ClientURL()+" etcdctl get /afterwards"), "acknowledged")
+	}
+}
+
+// newMembers returns the machines of the cluster that a plan creates.
+func (d *disaster) newMembers(plan string) []*Machine {
+	origin := originOf(d.Site, plan)
+	return slices.DeleteFunc(d.Machines(), func(m *Machine) bool { return !d.votes(m) && m.Member != origin.Member })
+}
+
+// paste runs a text in one shell without set -e, and reports whether its last command has succeeded.
+func (d *disaster) paste(m *Machine, text string) bool {
+	data := filepath.Join(m.DataDir(), "member")
+	before, _ := os.Stat(data) // A lost member has none.
+	neverStopped := d.platform == "" && m.Running()
+
+	_, err := m.Start(text).result()
+	etcdtest.OK(d.T, d.systemd.kubelet.sync(d.T.Context(), m))
+
+	if after, _ := os.Stat(data); neverStopped && !os.SameFile(before, after) {
+		d.T.Fatalf("the data of %s was moved while it ran", m.Name())
+	}
+	return err == nil
+}
+
+var carelessDrills = []Drill{{
+	Name:    "the manual's blocks are pasted where systemctl stops another etcd",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1, d := s.Machine(1), &disaster{Site: s}
+		m1.Run("etcdctl snapshot save snapshot.db", "mkdir /srv/", "etcdctl member add m2 --learner --peer-urls=http://"+freeport.For(s.T))
+		s.Set("m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380", "m1="+m1.PeerURL())
+
+		for _, block := range blocksThatChangeData(s) {
+			if d.paste(m1, "(systemctl() { :; }\n"+block+"\n)") {
+				s.T.Errorf("this has succeeded while etcd ran:\n%s", block)
+			}
+		}
+		s.Recovered(1)
+	},
+}, {
+	Name: "the quorum has come back before a recovery is pasted",
+	Run: func(s *Site) {
+		s.Machine(2).Crash()
+		s.Machine(3).Crash()
+		plan := s.Machine(1).Run("etcd-monitor ctl repair quorum")
+		s.Machine(2).Run("systemctl start etcd")
+		s.Machine(3).Run("systemctl start etcd")
+		s.Recovered(3)
+
+		s.Shows(s.Machine(2).Refused(plan), "has a quorum")
+		s.Recovered(3)
+	},
+}}
+
+var changesData = regexp.MustCompile(`\b(mv|rm|etcdutl defrag) [^\n]*/var/lib/etcd\b`)
+
+func blocksThatChangeData(s *Site) (found []string) {
+	files, err := filepath.Glob(filepath.Join(filepath.Dir(tasksFile), "runbooks", "*.md"))
+	etcdtest.OK(s.T, err)
+
+	for _, file := range append(files, tasksFile) {
+		page, err := os.ReadFile(file)
+		etcdtest.OK(s.T, err)
+		for _, section := range sections(string(page)) {
+			for _, commands := range section.blocks {
+				if block := strings.Join(commands, "\n"); changesData.MatchString(block) {
+					found = append(found, block)
+				}
+			}
+		}
+	}
+
+	if len(found) < 2 {
+		s.T.Fatalf("the blocks were not found: %q", found)
+	}
+	return found
+}

@@ -1,0 +1,76 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+const (
+	manifests = "/etc/kubernetes/manifests"
+	manifest  = "  - command:\n    - etcd\n"
+)
+
+// kubelet stands in for that of every machine: it stops and starts a member when its manifest changes.
+type kubelet struct {
+	mu   sync.Mutex
+	seen map[int]string // the manifest of each machine, by index; "" if it has none
+}
+
+// RunKubelets makes the members static pods. One that has ended stays so until its manifest changes.
+func (s *Site) RunKubelets() {
+	k := &s.systemd.kubelet
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	k.seen = map[int]string{}
+	for _, m := range s.Machines() {
+		etcdtest.OK(s.T, errors.Join(os.MkdirAll(m.realPath(manifests), 0o700), os.MkdirAll(m.realPath(platform.Parked), 0o700)))
+		etcdtest.OK(s.T, os.WriteFile(m.manifest(), []byte(manifest), 0o600))
+		k.seen[m.Index()] = manifest
+	}
+
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for ctx := s.T.Context(); ctx.Err() == nil; pause(ctx) {
+			for _, m := range s.Machines() {
+				if err := k.sync(ctx, m); err != nil && ctx.Err() == nil {
+					s.T.Error(err)
+				}
+			}
+		}
+	})
+	s.T.Cleanup(watching.Wait)
+}
+
+func (m *Machine) manifest() string { return filepath.Join(m.realPath(manifests), "etcd.yaml") }
+
+// sync makes a member follow its manifest.
+func (k *kubelet) sync(ctx context.Context, m *Machine) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	content, err := os.ReadFile(m.manifest())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if string(content) == k.seen[m.Index()] {
+		return nil
+	}
+
+	k.seen[m.Index()] = string(content)
+	if err := m.Stop(ctx); err != nil || len(content) == 0 {
+		return err
+	}
+	if strings.Contains(string(content), "\n    - --force-new-cluster\n") {
+		return m.Launch("--force-new-cluster")
+	}
+	return m.site.systemd.launch(m)
+}

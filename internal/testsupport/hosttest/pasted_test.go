@@ -1,0 +1,86 @@
+package hosttest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// systemctl stands in for systemd, for a member with a file of variables or a configuration file.
+const systemctl = `#!/bin/bash
+unit=/etc/systemd/system/${!#}; unit=${unit%.service}.service
+[ -e $unit ] || exit 5
+case $1 in
+stop) while pkill -x -r R,S,D etcd; do sleep .1; done; flock /var/lib/etcd/member/snap/db true ;;
+start) env $(grep -s . /etc/etcd.env) setpriv --reuid=etcd --regid=etcd --clear-groups $(sed -n s/^ExecStart=//p $unit) &>/dev/null & ;;
+esac
+`
+
+func (m *member) installSystemctl() {
+	m.Write("/usr/local/sbin/systemctl", systemctl)
+	m.Run("chmod +x /usr/local/sbin/systemctl")
+}
+
+// TestAPastedRestore names no platform, and has a unit with an unusual name.
+func TestAPastedRestore(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.comesUp()
+	m.installSystemctl()
+	m.Run("etcd-monitor ctl --local snapshot save /run/b.db; mv " + unitFile + " /run/store.service")
+
+	// This stand-in for etcdutl shows which data is in place. The drills run the real one.
+	m.Write("/usr/local/sbin/etcdutl", "#!/bin/bash\n[ -e $3 ] && mkdir -p ${!#}/member/restored\n")
+	m.Run("chmod +x /usr/local/sbin/etcdutl")
+	const plan, paste = "etcd-monitor ctl snapshot restore /run/b.db | tee /run/plan", "bash --norc -i </run/plan"
+	untouched := func() {
+		t.Helper()
+		m.expect(m.client(time.Minute)+"put a b; ls /var/lib "+dataDir+"/*", 0, "!restor", "!etcd.old")
+	}
+
+	m.expect(plan, 0, "# Stop etcd")
+	m.expect("setsid -w "+paste, 1)
+	untouched()
+
+	m.Run("mv /run/store.service /etc/systemd/system")
+	m.expect(plan, 0, "systemctl stop store")
+	m.expect("mv /run/b.db /run/gone.db; setsid -w "+paste, 1)
+	untouched()
+
+	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 0)
+	m.Run("ls " + dataDir + "/member/restored " + dataDir + ".old.*/member/snap/db")
+	m.expect("sh /run/plan", 1, "already changed this machine")
+}
+
+func TestARestoreWaitsForALogElsewhere(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Run("install -d -o etcd /var/lib/fast")
+	m.set("wal-dir", "/var/lib/fast/wal")
+	m.write()
+	m.comesUp()
+
+	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
+}
+
+func TestDataInUse(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Write("/run/unused", platform.Unused(dataDir))
+	m.Write("/run/by-link", platform.Unused("/run/it's a link"))
+	m.Run(`ln -s ` + dataDir + ` "/run/it's a link"; sh /run/unused`)
+
+	m.comesUp()
+	m.expect("sh /run/by-link", 1, "in use")
+	m.expect("unshare --pid --fork --mount-proc sh /run/unused", 1, "in use")
+	m.expect("unshare --mount sh -c 'mount -t tmpfs none "+dataDir+" && sh /run/unused'", 0)
+	m.expect("rm "+dataDir+"/member/snap/db; sh /run/by-link", 1, "in use")
+
+	m.stop()
+	m.expect("sh /run/unused; ls "+dataDir+"/member/snap", 0, "!db")
+}
