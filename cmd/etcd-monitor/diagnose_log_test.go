@@ -44,7 +44,7 @@ func TestALogShowsWhyAMemberIsDown(t *testing.T) {
 	if found[0].ID != check.CorruptDatabase || found[0].Member != m.Name() || down < 1 || found[down].ExplainedBy != check.CorruptDatabase {
 		t.Fatalf("got %+v", found)
 	}
-	if step := found[0].Steps[0].String(); !strings.Contains(step, "member replace "+m.Name()) || strings.Contains(step, "repair quorum") {
+	if step := found[0].Steps[1].String(); !strings.Contains(step, "member replace "+m.Name()) || strings.Contains(step, "repair quorum") {
 		t.Errorf("with a quorum, the step is: %s", step)
 	}
 

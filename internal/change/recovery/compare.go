@@ -90,8 +90,9 @@ func (p *planner) objection(s *Source) string {
 	case chosen.Kind == RunningMember && s.id == chosen.id && s.Damage != "":
 		return fmt.Sprintf("%v may not start again, because %v is damaged: "+
 			"before you stop it, save its data with etcdctl snapshot save, and give that file too", chosen, s)
-	case s.dir != nil && s.dir.Rebuildable() && s.dir.Log.Commit > *chosen.Index:
-		return fmt.Sprintf("the log in %v has later data: move its damaged member/snap/db away, and run this command again", s)
+	case s.repaired != nil && s.database == nil && s.dir.Start == 0 && s.dir.Log.Commit > *chosen.Index:
+		return fmt.Sprintf("the log in %v has later data: repair that member as sudo etcd-monitor diagnose prints on its host, "+
+			"and run this command again", s)
 	}
 	return ""
 }

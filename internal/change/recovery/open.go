@@ -8,6 +8,7 @@ import (
 	"os"
 	"syscall"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -25,7 +26,7 @@ type Files struct {
 
 // Open reads every directory and backup whole. What this machine cannot read is an error; what is
 // damaged becomes a source that says so. The caller must close the result.
-func Open(ctx context.Context, directories, backups []string) (*Files, error) {
+func Open(ctx context.Context, site platform.Site, directories, backups []string) (*Files, error) {
 	f := &Files{}
 	if len(directories)+len(backups) == 0 {
 		return f, nil
@@ -37,7 +38,7 @@ func Open(ctx context.Context, directories, backups []string) (*Files, error) {
 		f.work, f.cleanup = work, []func(){done}
 	}
 
-	if err := f.read(ctx, directories, backups); err != nil {
+	if err := f.read(ctx, site, directories, backups); err != nil {
 		f.Close()
 		return nil, err
 	}
@@ -51,9 +52,9 @@ func (f *Files) Close() {
 	}
 }
 
-func (f *Files) read(ctx context.Context, directories, backups []string) error {
+func (f *Files) read(ctx context.Context, site platform.Site, directories, backups []string) error {
 	for _, name := range directories {
-		d, err := datadir.Read(name, f.work)
+		d, err := datadir.ReadWithLog(name, logOf(name, site), f.work)
 		if err != nil {
 			return err
 		}
@@ -67,7 +68,23 @@ func (f *Files) read(ctx context.Context, directories, backups []string) error {
 		}
 		f.Sources = append(f.Sources, s)
 	}
+
+	for _, s := range f.Sources {
+		if err := f.findRepair(s); err != nil {
+			return err
+		}
+	}
 	return ctx.Err()
+}
+
+// logOf returns the --wal-dir of the site, if dir is its data directory.
+func logOf(dir string, site platform.Site) string {
+	given, _ := os.Stat(dir) // What is missing is the same as no other file.
+	own, _ := os.Stat(site.DataDir)
+	if os.SameFile(given, own) {
+		return site.WALDir
+	}
+	return ""
 }
 
 func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {

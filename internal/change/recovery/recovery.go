@@ -88,11 +88,12 @@ func Plan(r Request) Recovery {
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(running(&r.Facts), r.Files)...),
 		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []ops.ManualStep{},
 	}}
+	p.assumeRepairs()
 	rank(p.Sources)
 	p.nameMembers()
 	p.Survivors = survivors(p.Sources)
 
-	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.addSteps} {
+	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.preferUsualStart, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
 			p.Steps, p.SiteSteps = []ops.ManualStep{}, nil
@@ -101,7 +102,9 @@ func Plan(r Request) Recovery {
 	}
 
 	p.chosen.Chosen = true
-	p.describeLoss()
+	if p.Lost == "" {
+		p.describeLoss()
+	}
 	return p.Recovery
 }
 
@@ -117,6 +120,9 @@ func (p *planner) nameMembers() {
 		name := cluster.Listed(s.members, s.id).Name
 		for _, other := range p.Sources {
 			name = cmp.Or(name, cluster.Listed(other.members, s.id).Name)
+		}
+		if s.dir != nil {
+			name = cmp.Or(name, cluster.Listed(s.dir.Log.Members, s.id).Name)
 		}
 		s.Member = cmp.Or(cluster.SafeLabel(name), s.Member, s.id.String())
 	}
@@ -171,9 +177,6 @@ func (p *planner) choose() {
 	case len(p.Sources) > 0:
 		for _, s := range p.Sources {
 			p.refuse(fmt.Sprintf("%v cannot be used: %s", s, cmp.Or(s.Damage, "it has no database, and its member does not vote")))
-			if s.dir != nil && s.dir.Rebuildable() {
-				p.refuse("its log is complete: move member/snap/db away, and run this command again")
-			}
 		}
 		p.refuse("give the data directory of another member (--data-dir), or a backup (--snapshot)")
 	case p.Facts.QuorumUnknown == cluster.UnknownAuth:

@@ -181,9 +181,6 @@ func TestRefusals(t *testing.T) {
 			"refused|reject the login",
 		},
 		"it would not start again": {given(runs(1, 50), directory(1, 50, noDatabase)), "refused|snapshot save"},
-		"the log has it all": {
-			given(saved(50), directory(1, 60, noDatabase, func(d *datadir.Directory) { d.Start = 0 })), "refused|snap/db away",
-		},
 		"an invalid status": {
 			given(runs(1, 60, func(s *cluster.Status) { s.Revision.OK = false }), saved(50)), "refused|m1 cannot be read",
 		},

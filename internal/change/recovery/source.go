@@ -6,6 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Kind says what a source is.
@@ -65,6 +66,10 @@ type Source struct {
 	database *datadir.Database
 	dir      *datadir.Directory
 	file     string // what restoreEveryone restores
+
+	repaired *Source      // what a replay of its log makes of a damaged directory
+	replay   *host.Replay // the repair that this source assumes
+	packed   *Source      // a backup onto which its log could be replayed if that were unpacked
 }
 
 // String names the source in a sentence.
@@ -133,8 +138,13 @@ func ofDirectory(name string, d *datadir.Directory) *Source {
 // votesAlone reports whether the member of a directory is the only voter, and its log does not change that.
 func (s *Source) votesAlone() bool {
 	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
-	ofMembers := func(w datadir.Write) bool { return w.Member != 0 }
-	return !slices.ContainsFunc(s.members, otherVoter) && !slices.ContainsFunc(s.dir.Log.Writes, ofMembers)
+	members, settled := s.members, s.applied
+	if s.applied == 0 { // The log is replayed from its first entry.
+		members, settled = s.dir.Log.Members, s.dir.Log.Commit
+	}
+
+	ofMembers := func(w datadir.Write) bool { return w.Member != 0 && w.Index > settled }
+	return !slices.ContainsFunc(members, otherVoter) && !slices.ContainsFunc(s.dir.Log.Writes, ofMembers)
 }
 
 // roleIn returns the role that the member of a directory has once it has replayed its log.
@@ -203,7 +213,8 @@ func (s *Source) ofMember() bool { return s.dir != nil || s.Kind == RunningMembe
 // intactVoter reports whether the source is a voting member that etcd can start with its data. One
 // that was started on an empty disk has its old IDs, but only the raft entries that add the members.
 func (s *Source) intactVoter() bool {
-	return s.Role == Voter && s.Damage == "" && *s.Index > uint64(len(s.members))
+	whole := s.Damage == "" || s.replay != nil && !s.replay.Cuts
+	return s.Role == Voter && whole && *s.Index > uint64(len(s.members))
 }
 
 // hasWholeLog reports whether the source has a log that could be read to its end.

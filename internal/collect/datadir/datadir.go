@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -28,19 +29,24 @@ type Directory struct {
 	Start uint64
 	// Damage says why etcd cannot use the directory.
 	Damage string
+
+	wal *wal
 }
 
 // Read reads a data directory, or its directory member under any name, and checks what etcd needs
 // to start from it. work is as in [ReadDatabase].
-func Read(dir, work string) (Directory, error) {
-	d, err := read(dir, work)
+func Read(dir, work string) (Directory, error) { return ReadWithLog(dir, "", work) }
+
+// ReadWithLog is [Read] for a member with --wal-dir. If that has no log, the one in the directory is read.
+func ReadWithLog(dir, walDir, work string) (Directory, error) {
+	d, err := read(dir, walDir, work)
 	if err != nil {
 		return Directory{}, fmt.Errorf("data directory %s: %w", dir, err)
 	}
 	return d, nil
 }
 
-func read(dir, work string) (d Directory, err error) {
+func read(dir, walDir, work string) (d Directory, err error) {
 	if d.Path, err = memberDirectory(dir); err != nil {
 		return d, err
 	}
@@ -55,7 +61,10 @@ func read(dir, work string) (d Directory, err error) {
 		return d, fmt.Errorf("read the database: %w", databaseErr)
 	}
 
-	names, err := logFiles(filepath.Join(d.Path, "wal"))
+	names, err := logFiles(walDir)
+	if err == nil && len(names) == 0 {
+		names, err = logFiles(filepath.Join(d.Path, "wal"))
+	}
 	if err == nil {
 		err = w.readFiles(names)
 	}
@@ -65,12 +74,12 @@ func read(dir, work string) (d Directory, err error) {
 	if len(names) == 0 {
 		w.Damage = "member/wal has no write-ahead log (if etcd runs with --wal-dir, copy that directory there)"
 	}
-	d.Log = w.Log
+	d.Log, d.wal = w.Log, &w
 
 	if d.Start, err = w.newestSnapshot(filepath.Join(d.Path, "snap"), database.Version); err != nil {
 		return d, err
 	}
-	misfit, err := d.misfit(databaseErr)
+	misfit, err := d.misfit(d.dropBlank(databaseErr))
 	d.Damage = cmp.Or(d.Log.Damage, misfit)
 	if err == nil && d.Log.Commit == 0 && d.Damage == "" {
 		err = errNoLog
@@ -80,12 +89,6 @@ func read(dir, work string) (d Directory, err error) {
 
 // DatabaseFile returns the path at which etcd keeps the database.
 func (d *Directory) DatabaseFile() string { return filepath.Join(d.Path, "snap", "db") }
-
-// Rebuildable reports whether only the database is damaged, and etcd would build a missing one again
-// from the log.
-func (d *Directory) Rebuildable() bool {
-	return d.Database == nil && d.Damage != "" && d.Log.Damage == "" && d.Start == 0 && d.Log.First == 0
-}
 
 // Outside returns the current directory as ".", or the data directory if it lies below its member.
 func Outside() (string, error) {
@@ -123,7 +126,7 @@ func memberDirectory(dir string) (string, error) {
 	switch {
 	case !info.IsDir():
 		return "", onlyDatabase("")
-	case has("member/wal"), has("member/snap/db"):
+	case has("member/wal"), has("member/snap"):
 		return absolute(dir, "member")
 	case has("wal"), has("snap/db"):
 		return absolute(dir, "")
@@ -147,11 +150,34 @@ func absolute(dir, below string) (string, error) {
 	return filepath.Join(dir, below), err
 }
 
+// needsDatabase reports whether etcd may begin after the first raft entry. Only a database shows the version, and
+// from 3.7 a snapshot counts without its file.
+func (d *Directory) needsDatabase() bool {
+	return d.Log.First > 0 || slices.ContainsFunc(d.wal.snapshots, func(s raftSnapshot) bool { return s.index > 0 && s.index <= d.Log.Commit })
+}
+
+// dropBlank takes the database for missing if it is the one that a failed start has created in its place.
+func (d *Directory) dropBlank(databaseErr error) error {
+	if db := d.Database; db == nil || db.Applied > 0 || db.Revision > 1 || !d.needsDatabase() {
+		return databaseErr
+	}
+	if _, err := os.Stat(d.receivedDatabase()); err == nil {
+		return nil
+	}
+
+	d.Database = nil
+	return errEmpty
+}
+
+func (d *Directory) receivedDatabase() string {
+	return filepath.Join(d.Path, "snap", fmt.Sprintf("%016x.snap.db", d.Start))
+}
+
 // misfit says how the database and raft's snapshots do not fit the log; "" if they do.
 func (d *Directory) misfit(databaseErr error) (string, error) {
 	switch {
 	case errors.Is(databaseErr, fs.ErrNotExist), errors.Is(databaseErr, errEmpty):
-		if d.Start > 0 || d.Log.First > 0 { // Otherwise, etcd builds it again from the log.
+		if d.needsDatabase() { // Otherwise, etcd builds it again from the log.
 			return "member/snap/db is missing or empty", nil
 		}
 	case databaseErr != nil:
@@ -181,7 +207,7 @@ func (d *Directory) gap() (string, error) {
 	}
 
 	// etcd would replace the database with one that it has received from the leader.
-	_, err := os.Stat(filepath.Join(d.Path, "snap", fmt.Sprintf("%016x.snap.db", d.Start)))
+	_, err := os.Stat(d.receivedDatabase())
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Sprintf("member/snap/db ends at raft entry %d, before the snapshot at entry %d", applied, d.Start), nil
 	}

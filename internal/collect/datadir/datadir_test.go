@@ -71,7 +71,7 @@ func dataDirWith(t *testing.T, applied uint64, files map[string][]byte) string {
 }
 
 func TestDamagedDataDir(t *testing.T) {
-	whole := logOf(snapshotAtFive, committedNine)
+	whole := logOf(snapshotAtFive, []byte{recordEntry, 8, 0, 16, 2, 24, 9}, committedNine)
 	torn := slices.Concat(whole, []byte{12}, make([]byte, 64))
 
 	for name, c := range map[string]struct {
@@ -91,7 +91,7 @@ func TestDamagedDataDir(t *testing.T) {
 		"empty database": {map[string][]byte{newer: whole, snapAtFive: snap, "snap/db": nil}, "db is missing or empty", false},
 		"bad database":   {map[string][]byte{oldest: whole, "snap/db": make([]byte, 1<<15)}, "db is damaged", false},
 	} {
-		dir := dataDirWith(t, 0, c.files)
+		dir := dataDirWith(t, 5, c.files)
 		l, err := Read(dir, t.TempDir())
 		etcdtest.OK(t, err)
 		if !strings.Contains(l.Damage, c.damage) || c.damage == "" && (l.Damage != "" || l.Log.Commit != 9) {

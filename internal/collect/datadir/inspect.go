@@ -55,16 +55,22 @@ func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored h
 		stored.LogDamage = "member/wal/" + filepath.Base(names[0]) + " is empty"
 	}
 	stored.Removed = w.Member != 0 && slices.Contains(removed, w.Member.String())
-	if err != nil || depth == Identity || stored.LogDamage+stored.DatabaseDamage != "" {
+	if err != nil || depth == Identity {
 		return stored, err
 	}
 
-	d.Log = w.Log
+	d.Log, d.wal = w.Log, &w
 	if d.Start, err = w.newestSnapshot(filepath.Join(d.Path, "snap"), database.Version); err != nil {
 		return stored, err
 	}
-	if d.Database == nil || database.Applied <= max(w.Last, d.Start) { // etcd does start from a database that is ahead of its log.
-		stored.Gap, err = d.misfit(databaseErr)
+
+	// etcd does start from a database that is ahead of its log.
+	damaged := stored.LogDamage+stored.DatabaseDamage != ""
+	if !damaged && (d.Database == nil || database.Applied <= max(w.Last, d.Start)) {
+		stored.Gap, err = d.misfit(d.dropBlank(databaseErr))
+	}
+	if err == nil && (damaged || stored.Gap != "") {
+		_, stored.Replay, err = d.Repaired() // It cuts no log, because no write was noted that this would save.
 	}
 	return stored, err
 }

@@ -50,6 +50,8 @@ type Log struct {
 	First, Last uint64 // raft indexes: where the oldest file begins, and the last entry
 	// Writes are the entries that ask for a change, and that the database has not applied.
 	Writes []Write
+	// Members is the list that its entries result in, as far as it has all of them from the first one on.
+	Members []cluster.ListedMember
 	// Damage says why the log cannot be read to its end.
 	Damage string
 }
@@ -61,9 +63,32 @@ type wal struct {
 	applied   uint64 // the last entry in the database
 	checksum  uint32
 	snapshots []raftSnapshot
+	terms     []raftTerm
+	floor     uint64 // Entries up to this one cannot be replayed.
+
+	names []string
+	file  int   // the index of the name that was read last
+	end   int64 // the offset after its last intact record
+
+	visit func(request []byte) // is called for each entry, unless it is nil
 }
 
-type raftSnapshot struct{ term, index uint64 }
+type raftSnapshot struct {
+	term, index uint64
+	record      []byte
+}
+
+func (s raftSnapshot) file() string { return fmt.Sprintf("%016x-%016x.snap", s.term, s.index) }
+
+// intactIn reports whether a directory has the file of the snapshot, with the right checksum.
+func (s raftSnapshot) intactIn(dir string) (bool, error) {
+	text, err := os.ReadFile(filepath.Join(dir, s.file()))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	fields, data := numbers(text)
+	return len(data) > 0 && uint32(fields[1]) == crc32.Checksum(data, castagnoli), nil
+}
 
 // logFiles returns the files of the log in a directory, oldest first.
 func logFiles(dir string) (names []string, err error) {
@@ -82,6 +107,7 @@ func logFiles(dir string) (names []string, err error) {
 
 // readFiles reads the files of a log, oldest first, until it finds damage.
 func (w *wal) readFiles(names []string) error {
+	w.names = names
 	for i, name := range names {
 		var sequence, index uint64
 		if _, err := fmt.Sscanf(filepath.Base(name), "%16x-%16x.wal", &sequence, &index); err != nil {
@@ -95,6 +121,7 @@ func (w *wal) readFiles(names []string) error {
 		if err != nil {
 			return err
 		}
+		w.file, w.end = i, 0
 		err = w.read(bufio.NewReader(f))
 		_ = f.Close()
 
@@ -142,6 +169,7 @@ func (w *wal) read(r io.Reader) error {
 			return err
 		}
 		offset += size + padding
+		w.end = int64(offset)
 	}
 }
 
@@ -185,7 +213,7 @@ func (w *wal) apply(record []byte) error {
 		w.Member, w.Cluster = cluster.ID(who[1]), cluster.ID(who[2])
 	case recordEntry: // It replaces all entries from its index on.
 		entry, request := numbers(data)
-		w.Last = entry[3]
+		w.noteEntry(entry[1], entry[2], entry[3], request)
 		for len(w.Writes) > 0 && w.Writes[len(w.Writes)-1].Index >= w.Last {
 			w.Writes = w.Writes[:len(w.Writes)-1]
 		}
@@ -197,7 +225,7 @@ func (w *wal) apply(record []byte) error {
 		w.Term, w.Commit = state[1], state[3]
 	case recordSnapshot:
 		at, _ := numbers(data)
-		w.snapshots = append(w.snapshots, raftSnapshot{index: at[1], term: at[2]})
+		w.noteSnapshot(raftSnapshot{index: at[1], term: at[2], record: data})
 	}
 	return nil
 }
@@ -213,13 +241,8 @@ func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 			return s.index, nil
 		}
 
-		text, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("%016x-%016x.snap", s.term, s.index)))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return 0, err
-		}
-		fields, data := numbers(text)
-		if len(data) > 0 && uint32(fields[1]) == crc32.Checksum(data, castagnoli) {
-			return s.index, nil
+		if intact, err := s.intactIn(dir); intact || err != nil {
+			return s.index, err
 		}
 	}
 	return 0, nil

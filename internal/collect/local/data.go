@@ -35,6 +35,10 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		return
 	}
 	c.Site.DataDir = d.OnHost
+	if !strings.HasPrefix(filepath.Clean(walDir), filepath.Join(d.OnHost, "member")+"/") && c.Settings.Value("wal-dir") != "" {
+		c.Site.WALDir = walDir
+	}
+
 	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
@@ -49,6 +53,9 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		d.LockedBy = 0
 	}
 
+	if c.Process == nil {
+		d.Elsewhere = dataElsewhere(ctx, &c.Member)
+	}
 	if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
 		if err := inspect(ctx, d, datadir.Identity); err != nil {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)

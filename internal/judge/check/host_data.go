@@ -124,6 +124,8 @@ func (in *inspection) checkStored(stored host.Stored, liveClusters []cluster.ID)
 	case knownBinary && knownData && binary.Compare(data.Minor()) < 0:
 		in.add(EtcdOlderThanData, stopsStart, nil, "%s has data of a cluster of version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
+	case stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0 && in.Minor() < "3.7":
+		// Without a .snap file, these versions build the database again by themselves.
 	case stored.Gap != "":
 		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)
 	}

@@ -29,21 +29,17 @@ const replaceAMember = "EtcdMemberDown#replace-a-member"
 var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMember, []Check{
 	{
 		ID: MissingSnapshot, Meaning: "The database of a member is missing, or older than its last raft snapshot.",
-		Steps: func(s *Situation, f Finding) []display.Step {
+		Steps: leastLoss(func(s *Situation, f Finding) []display.Step {
 			return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup: move it away first."))
-		},
+		}),
 	},
-	{ID: CorruptWAL, Meaning: "The write-ahead log or a snapshot file of a member is damaged or incomplete.", Steps: recoverData},
-	{ID: LostLog, Meaning: "A member lacks raft entries that it had confirmed.", Steps: recoverData},
-	{ID: CorruptDatabase, Meaning: "The database file of a member is damaged.", Steps: recoverData},
-	{ID: MembershipDamaged, Meaning: "The member list in the data of a member is damaged, or contradicts itself.", Steps: recoverData},
+	{ID: CorruptWAL, Meaning: "The write-ahead log or a snapshot file of a member is damaged or incomplete.", Steps: leastLoss(recoverData)},
+	{ID: LostLog, Meaning: "A member lacks raft entries that it had confirmed.", Steps: leastLoss(recoverData)},
+	{ID: CorruptDatabase, Meaning: "The database file of a member is damaged.", Steps: leastLoss(recoverData)},
+	{ID: MembershipDamaged, Meaning: "The member list in the data of a member is damaged, or contradicts itself.", Steps: leastLoss(recoverData)},
 	{
 		ID: AlreadyBootstrapped, Meaning: "A member that has run before is started with an empty data directory.",
-		Steps: func(s *Situation, f Finding) []display.Step {
-			look := display.Do("Check --data-dir and its volume. If the member has just been added, set --initial-cluster-state=existing. " +
-				"Go on only if its data is lost.")
-			return append([]display.Step{look}, recoverData(s, f)...)
-		},
+		Steps: leastLoss(recoverData),
 	},
 	{
 		ID: MemberRemoved, Meaning: "A member was removed from the cluster.", Runbook: "EtcdMemberDown#add-a-removed-member-again",
@@ -159,7 +155,19 @@ func (s *Situation) setAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	return slices.Concat(m.Site.Stop(), []string{platform.MoveAway(m.Site.DataDir), add, "# When that says \"waiting for you\", give etcd the flags that it has printed, and in another terminal:"}, m.Site.Start())
+	checks := m.Site.LogInPlace()
+	if m.Process == nil { // Where etcd runs, this is another machine, or the member was replaced already.
+		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir), "etcd runs here. If this is the member to replace, stop it first."))
+	}
+
+	return display.InOrder(slices.Concat(
+		checks,
+		m.Site.Stop(),
+		[]string{add + " --dry-run"}, // It fails unless the others have a quorum without this machine.
+		[]string{platform.MoveAway(m.Site.DataDir), add},
+		[]string{`# When that says "waiting for you", give etcd the flags that it has printed, and in another terminal:`},
+		m.Site.Start(),
+	)...)
 }
 
 func (s *Situation) peerURLsOf(label string) string {

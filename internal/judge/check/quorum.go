@@ -47,7 +47,8 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		Traits: DecidesHealth | Consistency, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown},
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("Find the member that was started as a new cluster, or restored alone. This prints the ClusterID of each endpoint:",
+			return do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
+				" This prints the ClusterID of each endpoint:",
 				s.ctl("endpoint status -w fields"))
 		},
 	},

@@ -1,0 +1,163 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// findRepair works out whether etcd can replay the log of a damaged directory: onto its own database, onto none, or
+// onto a backup.
+func (f *Files) findRepair(s *Source) error {
+	if s.dir == nil || s.Damage == "" {
+		return nil
+	}
+
+	after, replay, err := s.dir.Repaired()
+	for _, b := range f.Sources {
+		if err != nil || replay != nil || b.dir != nil || b.database == nil || b.Doubt != "" {
+			continue
+		}
+
+		after, replay, err = s.dir.RepairedWith(b.database)
+		if replay != nil && b.database.File != b.file {
+			s.packed, replay = b, nil
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("data directory %s: %w", s.Name, err)
+	}
+
+	if replay != nil {
+		s.repaired = ofDirectory(s.Name, after)
+		s.repaired.Damage, s.repaired.replay = s.Damage, replay
+	}
+	return nil
+}
+
+// assumeRepairs lets the directories of voters count with all that a replay brings back. The log of a running member
+// still changes.
+func (p *planner) assumeRepairs() {
+	for i, s := range p.Sources {
+		r := s.repaired
+		if r == nil || r.Role != Voter || r.method > force && r.replay.DropsDatabase {
+			continue
+		}
+		if m := p.Facts.Member(r.id); m == nil || m.Status == nil {
+			p.Sources[i] = r
+		}
+	}
+}
+
+// preferUsualStart spares the only member of a cluster a recovery, unless the operator asks for one.
+func (p *planner) preferUsualStart() {
+	s := p.chosen
+	if s.dir == nil {
+		return
+	}
+
+	// Only the first members have their names in the log.
+	unnamed := func(m cluster.ListedMember) bool { return m.Name == "" && !m.IsLearner }
+	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
+		s.members = s.dir.Log.Members
+	}
+	if p.Use == "" && s.intactVoter() && s.votesAlone() {
+		s.method = startAlone
+	}
+}
+
+// replaysSuffice reports whether the old cluster has a quorum again once its damaged members are repaired.
+func (p *planner) replaysSuffice() bool {
+	intact, others := p.voters((*Source).intactVoter)
+	switch voters := len(intact) + len(others); {
+	case p.Use != "", len(p.Members) > 0, len(p.toReplay()) == 0:
+		return false
+	case voters == 1 && (p.comparedElsewhere() || p.chosen.replay == nil): // The usual steps put a copy in place.
+		return false
+	default:
+		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()
+	}
+}
+
+// toReplay returns the best source of each member, if that needs a repair which loses nothing.
+func (p *planner) toReplay() (sources []*Source) {
+	for i, s := range p.kin {
+		seen := slices.ContainsFunc(p.kin[:i], func(other *Source) bool { return other.id == s.id })
+		if s.replay != nil && s.intactVoter() && !seen {
+			sources = append(sources, s)
+		}
+	}
+	return sources
+}
+
+// replayInPlace is the plan that keeps the cluster with all its members.
+func (p *planner) replayInPlace() {
+	p.Lost = "Nothing that was acknowledged, and no member: etcd can replay its write-ahead log."
+	for _, s := range p.toReplay() {
+		p.Lost += fmt.Sprintf("\nUntil it is repaired, etcd cannot start from %v: %s.", s, s.Damage)
+		p.Steps = append(p.Steps, p.replayOn(s))
+	}
+	for _, doubt := range p.doubts {
+		p.Lost += "\nWarning: " + doubt + "."
+	}
+
+	if _, others := p.voters(func(s *Source) bool { return slices.Contains(p.toReplay(), s) }); len(others) > 0 {
+		p.Steps = append(p.Steps, ops.OnPlatform("On "+english.WordSeries(others, "and")+", start etcd as usual, unless it runs. "+
+			"Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
+	}
+
+	endpoints, note := p.endpointsOf(cluster.Listed(p.members(), p.chosen.id))
+	count := p.Facts.Ctl(endpoints) + ` get "" --prefix --count-only -w fields`
+	p.step("Count the keys. Keep the copy beside the data directory until you know that all are there."+note, platform.Await(count), count)
+	p.step("Only if the members cannot run at their old peer addresses, create a new cluster: " +
+		"run this command again with --use=" + display.ShellQuote(p.choice(p.chosen)))
+
+	for _, step := range p.Steps {
+		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
+	}
+}
+
+// replayOn returns the step that repairs a member on its machine, and starts it as usual.
+func (p *planner) replayOn(s *Source) ops.ManualStep {
+	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", s.Member, s.replay)
+	if s.dir.Path != p.DataDir+"/member" {
+		text += fmt.Sprintf(" They need the original of %v, or that copy, in %s.", s, p.DataDir)
+	}
+
+	return ops.OnPlatform(text, func(site platform.Site) []string {
+		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
+		return s.replay.Commands(site)
+	})
+}
+
+// adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
+func (p *planner) adviseReplay() {
+	for _, s := range p.kin {
+		switch {
+		case s.packed != nil:
+			p.step(fmt.Sprintf("First unpack %v, and run this command again with that file: "+
+				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packed, s))
+		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
+			p.step(fmt.Sprintf("The log in %v has later writes, which etcd can replay. First repair that member "+
+				"as sudo etcd-monitor diagnose prints on its host, and run this command again.", s))
+		case s.replay != nil && s.intactVoter() && !s.votesAlone():
+			p.step(fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
+				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))
+		}
+	}
+}
+
+// prepare returns the commands that put the chosen directory in place, keep a copy, and repair it if it needs that.
+func (p *planner) prepare() (note string, commands []string) {
+	note, commands = p.placeDirectory()
+	if r := p.chosen.replay; r != nil {
+		return note + " " + r.String(), append(commands, r.Repair(platform.Site{DataDir: p.DataDir})...)
+	}
+	return note, append(commands, p.keepCopy())
+}

@@ -1,0 +1,222 @@
+package datadir
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Repaired returns a damaged directory as it would be after a repair that lets etcd replay its log. Both
+// results are nil if there is no such repair.
+func (d *Directory) Repaired() (*Directory, *host.Replay, error) {
+	w := d.wal
+	if w == nil || w.Member == 0 && len(w.names) < 2 {
+		return nil, nil, nil
+	}
+
+	// etcd reads all files of the log, even those before its snapshot.
+	for rest := w; rest.Damage != "" && rest.file+1 < len(rest.names); {
+		names := rest.names[rest.file+1:]
+		rest = &wal{applied: w.applied}
+		if err := rest.readFiles(names); err != nil {
+			return nil, nil, err
+		}
+		if after, replay, err := d.replay(rest, d.Database); replay != nil || err != nil {
+			return after, replay, err
+		}
+	}
+	return d.replay(w, d.Database)
+}
+
+// RepairedWith is like [Directory.Repaired], with a backup in place of the database.
+func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, error) {
+	puts, err := backup.LastPuts(1, backup.Revision)
+	if err != nil || len(puts) == 0 || d.wal == nil {
+		return nil, nil, err
+	}
+
+	// A restore can keep all IDs and begins the raft indexes anew, so the log must have the backup's last write.
+	w, found := &wal{applied: backup.Applied}, false
+	w.visit = func(request []byte) {
+		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
+	}
+	if err := w.readFiles(d.wal.names); err != nil || !found {
+		return nil, nil, err
+	}
+
+	after, replay, err := d.replay(w, backup)
+	if replay != nil {
+		replay.DropsDatabase = true
+		replay.Backup, err = filepath.Abs(backup.File)
+	}
+	return after, replay, err
+}
+
+// replay works out how etcd applies a log to a database, or to none.
+func (d *Directory) replay(w *wal, database *Database) (*Directory, *host.Replay, error) {
+	var db Database
+	if database != nil {
+		db = *database
+	}
+	if !w.continues(&db) {
+		return nil, nil, nil
+	}
+
+	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.names[w.file]), End: w.end, Cuts: w.Damage != ""}
+	if found, err := w.rewind(r, filepath.Join(d.Path, "snap"), &db); !found {
+		return nil, nil, err
+	}
+	for _, name := range d.wal.names {
+		if !slices.Contains(w.names[:w.file+1], name) {
+			r.Logs = append(r.Logs, filepath.Base(name))
+		}
+	}
+
+	var err error
+	if r.SHA256, err = hashOf(w.names[w.file], r.Hashed()); err != nil {
+		return nil, nil, err
+	}
+	return &Directory{Path: d.Path, Log: w.Log, Database: database, Start: r.From}, r, nil
+}
+
+// continues reports whether the log goes on where a database of its cluster ends.
+func (w *wal) continues(db *Database) bool {
+	switch {
+	case w.Commit == 0, w.Last < max(w.Commit, db.Applied):
+		return false
+	case db.Applied > 0 && cluster.Listed(db.Members, w.Member).ID == 0:
+		return false
+	case w.First == 0 && w.floor == 0 && db.Revision > int64(db.Applied)+1: // It was restored, and the log was not.
+		return false
+	}
+	return w.Damage == "" || slices.ContainsFunc(w.Writes, func(write Write) bool { return write.Member == 0 })
+}
+
+// rewind finds the newest snapshot that the database has reached, and notes how etcd is made to begin there.
+// Until 3.6, etcd takes the newest one with a file. From 3.7, it takes the last record in the log
+// (recoverSnapshot in its etcdserver/bootstrap.go).
+func (w *wal) rewind(r *host.Replay, dir string, db *Database) (found bool, err error) {
+	passed := false
+	for _, s := range slices.Backward(w.snapshots) {
+		if s.index > w.Commit || s.index < max(w.First, w.floor) {
+			continue
+		}
+		intact, err := s.intactIn(dir)
+		if err != nil {
+			return false, err
+		}
+
+		switch {
+		case s.index > db.Applied:
+			passed = true
+			if intact && !slices.Contains(r.Snapshots, s.file()) {
+				r.Snapshots = append(r.Snapshots, s.file())
+			}
+		case !found && (intact || s.index == 0 || db.Version >= "3.7"):
+			found, r.From = true, s.index
+			if passed && (db.Version == "" || db.Version >= "3.7") {
+				r.Record = w.nextRecord(recordSnapshot, s.record)
+			}
+		}
+	}
+	return found, nil
+}
+
+// nextRecord returns a record that can follow the last one, as etcd's wal/encoder.go writes it.
+func (w *wal) nextRecord(kind byte, data []byte) []byte {
+	const typeTag, checksumTag, dataTag = 1 << 3, 2 << 3, 3<<3 | 2
+	record := binary.AppendUvarint([]byte{typeTag, kind, checksumTag}, uint64(crc32.Update(w.checksum, castagnoli, data)))
+	record = append(binary.AppendUvarint(append(record, dataTag), uint64(len(data))), data...)
+
+	length := uint64(len(record))
+	padding := -length % 8
+	if padding > 0 {
+		length |= (0x80 | padding) << lengthBits
+	}
+	return slices.Concat(binary.LittleEndian.AppendUint64(nil, length), record, make([]byte, padding))
+}
+
+// noteEntry keeps what a replay depends on. The entry replaces all from its index on.
+func (w *wal) noteEntry(kind, term, index uint64, request []byte) {
+	if index > w.Last+1 {
+		w.floor = max(w.floor, index-1)
+	}
+	w.Last = index
+
+	for len(w.terms) > 0 && w.terms[len(w.terms)-1].first >= index {
+		w.terms = w.terms[:len(w.terms)-1]
+	}
+	if w.termAt(index) != term {
+		w.terms = append(w.terms, raftTerm{term: term, first: index})
+	}
+
+	if kind == entryConfChange && w.floor == 0 {
+		w.noteMember(request)
+	}
+	if w.visit != nil {
+		w.visit(request)
+	}
+}
+
+// noteSnapshot finds the snapshots whose data did not come through the log: those that a leader has sent, and
+// that of a restore, which has term 1.
+func (w *wal) noteSnapshot(s raftSnapshot) {
+	w.snapshots = append(w.snapshots, s)
+	if s.index > w.Last || s.term == 1 || s.term != w.termAt(s.index) {
+		w.floor = max(w.floor, s.index)
+	}
+}
+
+// raftTerm is a term, with the index of its first entry in the log.
+type raftTerm struct{ term, first uint64 }
+
+func (w *wal) termAt(index uint64) uint64 {
+	for _, t := range slices.Backward(w.terms) {
+		if t.first <= index {
+			return t.term
+		}
+	}
+	return 0
+}
+
+func (w *wal) noteMember(request []byte) {
+	change, details := numbers(request)
+	var m cluster.ListedMember
+	_ = json.Unmarshal(details, &m) // A removal has none.
+	m.ID = cluster.ID(change[3])
+
+	switch i := slices.IndexFunc(w.Members, func(l cluster.ListedMember) bool { return l.ID == m.ID }); {
+	case i < 0:
+		if change[2] != removeMember && change[2] != updateMember {
+			w.Members = append(w.Members, m)
+		}
+	case change[2] == removeMember:
+		w.Members = slices.Delete(w.Members, i, i+1)
+	case change[2] == updateMember:
+		w.Members[i].PeerURLs = m.PeerURLs
+	case change[2] == addVoter:
+		w.Members[i].IsLearner = false
+	}
+}
+
+func hashOf(file string, size int64) (string, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = f.Close() }()
+
+	hash := sha256.New()
+	_, err = io.Copy(hash, io.LimitReader(f, size))
+	return hex.EncodeToString(hash.Sum(nil)), err
+}

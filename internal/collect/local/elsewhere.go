@@ -1,0 +1,54 @@
+package local
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// setAside matches the directories in which our own steps leave old data.
+var setAside = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
+
+// dataElsewhere returns the unused data directories near that of a member which have its name or its peer URL.
+// One of them may be where it ran before a setting was changed.
+func dataElsewhere(ctx context.Context, m *host.Member) (found []string) {
+	own := filepath.Clean(m.Data.OnHost)
+	above := filepath.Dir(own)
+	near := slices.Concat([]string{above, platform.UsualDataDir}, filesIn(own, ""), filesIn(platform.UsualDataDir, ""))
+	for _, dir := range filesIn(above, "") {
+		if strings.Contains(dir, "etcd") { // Any other may be a mount that hangs.
+			near = append(near, dir)
+		}
+	}
+	slices.Sort(near)
+
+	self, _ := os.Stat(own) // It may be missing.
+	for _, dir := range slices.Compact(near) {
+		info, err := os.Stat(dir)
+		if err != nil || os.SameFile(self, info) || setAside.MatchString(dir) || lockedBy(filepath.Join(dir, "member/snap/db")) != 0 {
+			continue
+		}
+
+		log := filepath.Join(dir, "member/wal")
+		if m.Site.WALDir != "" {
+			log = m.Site.WALDir
+		}
+		stored, err := datadir.Inspect(ctx, dir, log, datadir.Identity)
+		listed := cluster.Listed(stored.Members, stored.ID)
+		if err != nil || listed.ID == 0 {
+			continue
+		}
+		if listed.Name == m.Settings.Value("name") || slices.Contains(listed.PeerURLs, m.Settings.Value("initial-advertise-peer-urls")) {
+			found = append(found, dir)
+		}
+	}
+	return found
+}

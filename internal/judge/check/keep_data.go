@@ -1,0 +1,91 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// hideData are the faults with which etcd misses data that still exists.
+var hideData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
+
+const checkPaths = "Check that --data-dir and --wal-dir are what they were, and that their volumes are mounted. " +
+	"Without --data-dir, the path depends on --name. If one has changed, put it back, which loses nothing."
+
+// leastLoss puts the ways that keep a member and its writes before the steps that give up its data. If such a way is
+// known to exist, those steps are left out, because people paste all commands.
+func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
+	return func(s *Situation, f Finding) []display.Step {
+		m := s.onThisHost(f.Member)
+		if steps := s.keepData(m, f); steps != nil {
+			return steps
+		}
+
+		first, steps := "", giveUp(s, f)
+		switch f.ID {
+		case AlreadyBootstrapped:
+			return append(do(checkPaths+" If the member has just been added, set --initial-cluster-state=existing. Go on only if its data is lost."), steps...)
+		case LostLog:
+			first = checkPaths + " Go on only if its data is lost. "
+		case MissingSnapshot, CorruptDatabase, CorruptWAL:
+			if m == nil {
+				return append(do("etcd can often replay its write-ahead log, and loses nothing, once you move a .snap file or a damaged database aside. "+
+					"Delete nothing. On the member's host, this checks the files and the settings, and prints that repair. Go on only if there is none:",
+					"sudo etcd-monitor diagnose"), steps...)
+			}
+			if m.Site.WALDir != "" {
+				first = checkPaths + " Go on only if its data is lost. "
+			}
+		}
+		steps[0].Text = first + steps[0].Text
+		return steps
+	}
+}
+
+// keepData returns the steps with which a member of this host gets its data back; nil if none are known.
+func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
+	if m == nil {
+		return nil
+	}
+	start := m.Site.Do("Then start "+f.Member+", and run this command again:",
+		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })
+
+	for _, cause := range s.findings {
+		if cause.Source != Host || cause.Member != f.Member || !slices.Contains(hideData, cause.ID) {
+			continue
+		}
+		if cause.mend == nil {
+			return append(cause.ID.Check().Steps(s, cause), start)
+		}
+		return append(slices.Clip(cause.mend), start)
+	}
+
+	if dirs := m.Data.Elsewhere; len(dirs) > 0 && (f.ID == AlreadyBootstrapped || f.ID == LostLog || f.ID == MissingSnapshot && m.Site.WALDir != "") {
+		return append(do("This host has data of "+f.Member+" in "+display.List(dirs)+". If the member last ran there, put "+
+			m.Settings.Get("data-dir").String()+" back, which loses nothing. If that is only an old copy, follow the runbook instead."), start)
+	}
+
+	replay := m.Data.Stored.V.Replay
+	if replay == nil || m.Site.DataDir == "" {
+		return nil
+	}
+
+	s.usedSite = true
+	count := s.ctl(`get "" --prefix --count-only -w fields`)
+	return []display.Step{
+		display.Do("Repair the data of "+f.Member+", which loses no write. "+replay.String(), display.InOrder(replay.Commands(m.Site)...)...),
+		display.Do("When a majority of the members runs, count the keys. Keep the copy beside the data directory until you know that all are there:",
+			platform.Await(count), count),
+	}
+}
+
+// NeedsScan reports whether all the data of a stopped member must be read: to find why it has stopped, or whether
+// its log can be replayed. stops is the result of [StopsOnHost].
+func (l Logs) NeedsScan(member string, stops ID) bool {
+	if stops != "" {
+		return stops.Has(LosesData) && stops != MemberRemoved
+	}
+	return !l.ShowWhyItStopped(member) || slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() })
+}
