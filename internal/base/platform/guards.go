@@ -13,9 +13,10 @@ import (
 
 // unused has two tests. etcd locks its database with flock(2) (bolt_unix.go in etcd-io/bbolt), which shows from any
 // container. Open files also show other programs, and an etcd whose database was deleted. They count only if their
-// process sees the same directory, because a container may have another one at that path.
+// process sees the same directory, because a container may have another one at that path. find refuses -execdir
+// if PATH has a relative entry.
 const unused = `(d=$(realpath -m %s) && db=$d/member/snap/db && { [ ! -e "$db" ] || flock -n "$db" true; } && ` +
-	`[ -z "$(find /proc/[0-9]*/fd -lname "$d/member/*" -execdir test "../root$d" -ef "$d" \; -print 2>/dev/null)" ])`
+	`[ -z "$(PATH=/usr/bin:/bin find /proc/[0-9]*/fd -lname "$d/member/*" -execdir test "../root$d" -ef "$d" \; -print 2>/dev/null)" ])`
 
 // Unused returns a command that fails if a process uses the data in a data directory.
 func Unused(dataDir string) string {
@@ -38,7 +39,7 @@ func MoveAway(dataDir string) string {
 // BelongsTo returns the condition that a data directory is that of a member. Each file of the write-ahead log
 // begins with a checksum and the member's ID (Create and cut in etcd's wal.go).
 func BelongsTo(dataDir string, member uint64) string {
-	return fmt.Sprintf(`od -vAn -tx1 -N64 %s/*.wal 2>/dev/null | tr -d ' \n' | grep -q %x`,
+	return fmt.Sprintf(`head -qc64 %s/*.wal 2>/dev/null | od -vAn -tx1 | tr -d ' \n' | grep -q %x`,
 		quoted(dataDir+"/member/wal"), binary.AppendUvarint(nil, member))
 }
 
@@ -70,7 +71,12 @@ func (m Mark) Absent() string {
 	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To begin again, print a new one.")
 }
 
+// Unless returns a command that runs these, except on a machine with the mark.
+func (m Mark) Unless(commands ...string) string {
+	return "[ -e " + quoted(string(m)) + " ] || { " + display.All(commands...) + "; }"
+}
+
 // Present returns a command that fails unless the machine has the mark.
 func (m Mark) Present() string {
-	return display.Require("[ -e "+quoted(string(m))+" ]", "The step before this one was not done on this machine.")
+	return display.Require("[ -e "+quoted(string(m))+" ]", "The steps before this one were not done on this machine.")
 }

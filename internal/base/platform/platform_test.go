@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -133,5 +134,17 @@ func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
 	step := Site{}.Do("Restart it:", Site.Restart)
 	if step.AsReleased().String() != "Restart it: `systemctl restart etcd`." || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
 		t.Errorf("%s, and as released %s", step, step.AsReleased())
+	}
+}
+
+// A second reset would drop what was written since the first, and the step for the others would move the only data.
+func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
+	step, _ := Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}.Restore("FILE")
+	text := strings.Join(step.Commands, "\n") + "\n"
+	const standIns = "systemctl() { echo $1; }; k3s() { echo reset; }; mv() { echo mv; }\n"
+
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", standIns+text+text).Output()
+	if string(out) != "stop\nreset\nstart\n" || err == nil {
+		t.Errorf("%s: %v", out, err)
 	}
 }

@@ -18,6 +18,8 @@ type Site struct {
 	ConfigFile string
 	// WALDir is etcd's --wal-dir, if the member is known to have one.
 	WALDir string
+	// PlanID is that of the plan that is being printed, if any; see [Mark].
+	PlanID string
 }
 
 // Hint belongs to steps that are printed for an unknown platform.
@@ -163,7 +165,8 @@ func (s Site) Recover() (_ display.Step, ok bool) { return s.own(s.Name.row().Re
 func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, "") }
 
 func (s Site) own(step display.Step, file string) (display.Step, bool) {
-	commands := s.replace(step.Commands, "{file}", display.ShellQuote(file))
+	commands := slices.DeleteFunc(slices.Clone(step.Commands), func(c string) bool { return s.PlanID == "" && (c == once || c == done) })
+	commands = s.replace(commands, "{file}", quoted(file))
 	return display.Do(step.Text, display.InOrder(commands...)...), step.Text != ""
 }
 
@@ -193,8 +196,9 @@ func (s Site) replace(commands []string, more ...string) (filled []string) {
 		root, rootFlag = usual, ""
 	}
 
+	mark := MarkOf(root+"/server/db", s.PlanID)
 	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{root}", rootFlag,
-		"{db}", quoted(root+"/server/db"), "{unused}", display.All(Unused(root+inRancher)))...)
+		"{db}", quoted(root+"/server/db"), "{unused}", display.All(Unused(root+inRancher)), once, mark.Absent(), done, mark.Set())...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}

@@ -19,6 +19,9 @@ const (
 	unpark = "mv {parked} {manifests}"
 )
 
+// These stand for the commands that check and set the [Mark] of a plan.
+const once, done = "{once}", "{done}"
+
 const findOnHost = "sudo etcd-monitor diagnose"
 
 // unknown has only what is right everywhere.
@@ -177,10 +180,11 @@ func rancher(own Platform) Platform {
 
 	const moveAway = `{unused} && { [ ! -e {db} ] || mv {db} "$(mktemp -d {db}.old.XXXX)"; }`
 	reset := func(text, flags string) display.Step {
-		commands := append([]string{"# On every server:"}, p.Stop...)
+		commands := append([]string{"# On every server:", once}, p.Stop...)
 		return display.Do(text, append(commands,
-			"# On one, whose configuration must not have the key server:", strings.TrimSpace(name+" server{root} --cluster-reset "+flags), "systemctl start {unit}",
-			"# On the others:", moveAway, "systemctl start {unit}")...)
+			"# On one, whose configuration must not have the key server:",
+			once, strings.TrimSpace(name+" server{root} --cluster-reset "+flags), done, "systemctl start {unit}",
+			"# On the others:", once, moveAway, done, "systemctl start {unit}")...)
 	}
 
 	// With S3 in its configuration, the server would look for the file in the bucket.

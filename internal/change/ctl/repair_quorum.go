@@ -89,7 +89,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 }
 
 func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: site, PlanID: newPlanID()}
+	request := recovery.Request{Site: site}
 	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
 		return none, err
 	}

@@ -156,11 +156,11 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 	if t.output != "json" { // A guess would change the data directory in commands that scripts run unread.
 		site = c.SiteOf(append(paths, dataDir(platform.Site{}), t.cacert, t.cert)...)
 	}
-	site.DataDir = dataDir(site)
+	site.DataDir, site.PlanID = dataDir(site), newPlanID()
 
 	// What this host shows takes precedence over a guess, but not over the user's choice.
 	if here, ok := siteOfDirectory(ctx, site.DataDir); ok && (c.Site.Name == "" || c.Site.Name == here.Name) {
-		here.Name, here.DataDir = cmp.Or(here.Name, site.Name), site.DataDir
+		here.Name, here.DataDir, here.PlanID = cmp.Or(here.Name, site.Name), site.DataDir, site.PlanID
 		return here, nil
 	}
 	return site, nil

@@ -58,9 +58,11 @@ func (p *planner) onOthers() ops.ManualStep {
 	text := "On every other machine of the cluster than that of " + name + ", and NOT on that one, stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
 	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
+	isOut := display.Require(platform.Unlocked(p.DataDir)+" || "+p.stillLost(),
+		"The cluster has a quorum. Only if this etcd is not one of its members, stop it, and repeat this step.")
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isOther, p.stillLost()}, site.Stop(),
+		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isOther, isOut}, site.Stop(),
 			[]string{platform.MoveAway(p.DataDir), p.mark().Set()})
 	})
 }
@@ -73,21 +75,21 @@ func (p *planner) onSurvivor(text string, change []string, start func(platform.S
 		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
 	}
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
+	isNeeded := display.Require(p.stillLost(), "The cluster has a quorum, and needs no recovery. If you mean another, give its --endpoints.")
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isHere, p.stillLost()}, site.Stop(),
+		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isHere, isNeeded}, site.Stop(),
 			[]string{platform.Unused(p.DataDir)}, change, []string{p.mark().Set()}, start(site))
 	})
 }
 
-// stillLost returns a command that fails if the member of this machine runs, and the cluster works again. On a
-// machine that lacks etcd-monitor or the credentials, it cannot find that out, and succeeds.
+// stillLost returns the condition that the cluster has not begun to work again since the plan was printed. It also
+// holds on a machine that lacks etcd-monitor or the credentials, where a recovery must remain possible.
 func (p *planner) stillLost() string {
-	read := p.Facts.Ctl(nil) + " get any-key </dev/null >/dev/null 2>&1"
-	return display.Require(platform.Unlocked(p.DataDir)+" || ! "+read, "The cluster has a quorum, and needs no recovery.")
+	return "! " + p.Facts.Ctl(nil) + " get any-key </dev/null >/dev/null 2>&1"
 }
 
-func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.PlanID) }
+func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
 
 // hasChosenData returns the condition that the data directory of a machine is that of the chosen member.
 func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, uint64(p.chosen.id)) }

@@ -21,10 +21,16 @@ func (p *planner) step(text string, commands ...string) {
 }
 
 func (p *planner) addSteps() {
+	if p.replaysSuffice() {
+		p.replayInPlace()
+		return
+	}
+
 	if !p.Facts.HasQuorum.OK {
 		p.step(fmt.Sprintf("Make sure that the quorum is lost: that is not certain from here (%s). "+
 			"If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
 	}
+	p.adviseReplay()
 	p.adviseRestart()
 
 	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
@@ -47,9 +53,15 @@ func (p *planner) addSteps() {
 	if own, ok := p.Site.Recover(); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Go on from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
-		p.SiteSteps = append(p.SiteSteps[:warnings], own)
+		p.SiteSteps = p.SiteSteps[:warnings]
+		if p.chosen.replay != nil {
+			p.SiteSteps = append(p.SiteSteps, p.replayOn(p.chosen).At(p.Site))
+		}
+		p.SiteSteps = append(p.SiteSteps, own)
 	}
 }
+
+const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, mount or permission to put back."
 
 // adviseRestart names the way that needs no recovery, if there may be one.
 func (p *planner) adviseRestart() {
@@ -58,13 +70,14 @@ func (p *planner) adviseRestart() {
 
 	switch quorum := cluster.QuorumSize(voters); {
 	case p.chosen.method == startAlone: // The steps are that way.
+		p.step("The data needs no new cluster." + findSetting)
 	case len(intact) >= quorum && p.votersAreCurrent():
 		p.step(fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
-			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible.",
+			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+findSetting,
 			english.WordSeries(intact, "and")))
 	case len(intact) < quorum && voters > 1:
 		p.step(fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
-			"the cluster works again with every acknowledged write. Continue only if that is impossible.", quorum, voters))
+			"the cluster works again with every acknowledged write. Continue only if that is impossible."+findSetting, quorum, voters))
 	}
 }
 
@@ -109,8 +122,7 @@ func (p *planner) fromSurvivor() {
 	}
 
 	if len(p.members()) != 1 || len(members) > 0 {
-		p.Steps = append(p.Steps, ops.Stop("On every other machine of the cluster than that of "+s.Member+
-			", and NOT on that one, stop etcd and move any data away. Lost machines must never start etcd again with their old data.", p.DataDir))
+		p.Steps = append(p.Steps, p.onOthers())
 	}
 
 	endpoints, note := p.endpointsOf(listed)

@@ -82,10 +82,11 @@ func askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) 
 
 // keep notes an option of the server. A later one replaces an earlier one.
 func (r *rancher) keep(s host.Setting) {
-	if s.Name == "etcd-arg" {
+	switch s.Name {
+	case "etcd-arg":
 		s.Name, s.Value, _ = strings.Cut(strings.TrimLeft(s.Value, "-"), "=")
 		s.Written, s.Value = s.Name, cmp.Or(s.Value, "true")
-	} else if s.Name == host.ForceNewCluster {
+	case host.ForceNewCluster:
 		return // The server has no such option of its own.
 	}
 	r.once[s.Name] = s

@@ -90,10 +90,10 @@ func resets(names ...string) hostChange {
 	}
 }
 
-func trustsItself(name string, days time.Duration) hostChange {
+func trustsItself(name string, days int) hostChange {
 	return func(s *scene) {
 		certificate("cert-file", ourCA, func(c *x509.Certificate) {
-			c.Subject.CommonName, c.NotAfter = name, c.NotBefore.Add(days*24*time.Hour)
+			c.Subject.CommonName, c.NotAfter = name, c.NotBefore.Add(time.Duration(days)*24*time.Hour)
 		})(s)
 		file("trusted-ca-file", func(f *host.File) { f.Certificates = s.Files["cert-file"].Certificates })(s)
 	}

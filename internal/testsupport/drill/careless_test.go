@@ -23,11 +23,10 @@ func (d *disaster) recoverCarelessly(plan string) string {
 	machines := d.newMembers(plan)
 	d.random.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
 
-	done := true
 	for _, m := range machines {
-		done = d.paste(m, plan) && m.Running() && done
+		d.paste(m, plan)
 	}
-	if done {
+	if len(machines) == 1 && machines[0].Running() {
 		return plan
 	}
 
@@ -112,6 +111,11 @@ var carelessDrills = []Drill{{
 
 		s.Shows(s.Machine(2).Refused(plan), "has a quorum")
 		s.Recovered(3)
+
+		s.Machine(1).Run("systemctl stop etcd")
+		s.Machine(2).Repeat("etcdctl put later value")
+		own := plan[strings.Index(plan, "On m1, keep a copy"):]
+		s.Shows(s.Machine(1).Refused("# "+own), "has a quorum")
 	},
 }}
 

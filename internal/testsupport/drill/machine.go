@@ -116,8 +116,10 @@ func (m *Machine) realPath(path string) string {
 		return path
 	case strings.HasPrefix(path, dataDir):
 		return m.DataDir() + strings.TrimPrefix(path, dataDir)
-	case strings.HasPrefix(path, manifests), strings.HasPrefix(path, platform.Parked):
+	case strings.HasPrefix(path, manifests), path == platform.Parked, filepath.Dir(path) == platform.Parked:
 		return filepath.Join(m.site.Dir, "host-"+m.Name(), path)
+	case strings.HasPrefix(path, platform.Parked): // The test's own programs may be in the cache of root.
+		return path
 	case path == pki+"ca.crt" && c.CA() != nil:
 		return c.CA().File
 	case path == pki+"server.crt" && c.CA() != nil:

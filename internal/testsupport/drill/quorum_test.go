@@ -272,6 +272,7 @@ func carryOut(s *Site, printed string) {
 	s.T.Helper()
 	numbered := func(match []string) *Machine { return s.Machine(int(match[1][0] - '0')) }
 	origin := originOf(s, printed)
+	restored := func(m *Machine) bool { return strings.Contains(printed, "On the machine of "+m.Name()+" ") }
 
 	for _, step := range Steps(byHand.Replace(printed)) {
 		machines := []*Machine{origin}
@@ -281,7 +282,9 @@ func carryOut(s *Site, printed string) {
 		case strings.Contains(step.Text, "every other machine"):
 			machines = slices.Delete(s.Machines(), origin.Index(), origin.Index()+1)
 		case strings.Contains(step.Text, "every m"):
-			machines = s.Machines()
+			machines = slices.DeleteFunc(s.Machines(), func(m *Machine) bool { return !restored(m) })
+		case strings.Contains(step.Text, "any other machine"):
+			machines = slices.DeleteFunc(s.Machines(), restored)
 		}
 
 		for _, m := range machines {

@@ -79,7 +79,7 @@ func TestDataInUse(t *testing.T) {
 	m.expect("sh /run/by-link", 1, "in use")
 	m.expect("unshare --pid --fork --mount-proc sh /run/unused", 1, "in use")
 	m.expect("unshare --mount sh -c 'mount -t tmpfs none "+dataDir+" && sh /run/unused'", 0)
-	m.expect("rm "+dataDir+"/member/snap/db; sh /run/by-link", 1, "in use")
+	m.expect("rm "+dataDir+"/member/snap/db; PATH=$PATH:. sh /run/by-link", 1, "in use")
 
 	m.stop()
 	m.expect("sh /run/unused; ls "+dataDir+"/member/snap", 0, "!db")

@@ -68,7 +68,7 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 		switch {
 		case strings.Contains(command, "systemctl start"):
 			m.joins()
-		case strings.Contains(command, "&& etcd-monitor"):
+		case strings.Contains(command, "&& etcd-monitor") && !strings.HasSuffix(command, "--dry-run"):
 			m.Run("(" + command + " --yes) >/run/replace 2>&1 &")
 		case !strings.Contains(command, "systemctl"):
 			m.Run(command)

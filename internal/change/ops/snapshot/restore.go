@@ -97,8 +97,8 @@ func (r Restore) prepare(i int) ops.ManualStep {
 
 // switchOver returns the steps that start all members from what [Restore.prepare] has left.
 func (r Restore) switchOver() []ops.ManualStep {
-	stop := "On the machine of every member, stop etcd, move any old data away, and put the restored data in its place."
-	start := "On every machine, start etcd once all have done the step before. "
+	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
+	start := "On every machine with restored data, start etcd once all have done the steps before. "
 	var pods []string
 	if r.Bump {
 		pods = append(pods, "kube-apiserver")
@@ -116,8 +116,20 @@ func (r Restore) switchOver() []ops.ManualStep {
 			check := display.Require(isReady, "No restored data is waiting on this machine.")
 			return slices.Concat([]string{check}, site.Stop(pods...), []string{display.All(isReady, r.swap(), r.mark().Set())})
 		}),
+		r.retire(),
 		ops.OnPlatform(start, func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
 	}
+}
+
+// retire returns the step for members that are not restored. If they are a majority, they would go on accepting writes.
+func (r Restore) retire() ops.ManualStep {
+	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
+	return ops.OnPlatform(text, func(site platform.Site) []string {
+		if site.StopsInWords() {
+			return site.Stop()
+		}
+		return []string{r.mark().Unless(site.Stop()...)}
+	})
 }
 
 // Replacing returns the commands that restore one member while its old data is still in place.
