@@ -67,7 +67,7 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 			m.Settings.Get("data-dir").String()+" back, which loses nothing. If that is only an old copy, follow the runbook instead."), start)
 	}
 
-	replay := m.Data.Stored.V.Replay
+	replay := m.Data.Stored.Or(host.Stored{}).Replay
 	if replay == nil || m.Site.DataDir == "" {
 		return nil
 	}
