@@ -27,7 +27,7 @@ func TestKubernetesKubeadmCommands(t *testing.T) {
 		etcdtest.OK(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if strings.HasSuffix(path, ".md") || strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
 				for _, m := range command.FindAllStringSubmatch(string(read(t, path)), -1) {
-					found[m[1]] = path
+					found[strings.TrimSuffix(m[1], " &&")] = path
 				}
 			}
 			return err
