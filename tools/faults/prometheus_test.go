@@ -47,7 +47,10 @@ func startPrometheus(t testing.TB, exporters []string, lost *atomic.Bool) *prome
 	listen := freeport.For(t)
 	p.url = "http://" + listen
 	var logs bytes.Buffer
-	p.cmd = exec.Command(buildtest.Tool(t, "prometheus"), "--config.file="+filepath.Join(p.dir, "prometheus.yml"), //nolint:noctx // stopped cleanly below
+
+	// Several of them load and evaluate all rules at once, which must not make the members slow.
+	p.cmd = exec.Command("nice", buildtest.Tool(t, "prometheus"), //nolint:noctx // stopped cleanly below
+		"--config.file="+filepath.Join(p.dir, "prometheus.yml"),
 		"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address="+listen, "--log.level=warn")
 	p.cmd.Stdout, p.cmd.Stderr = &logs, &logs
 	etcdtest.OK(t, etcdtest.StartCommand(p.cmd))

@@ -224,19 +224,23 @@ func (w *watch) fired() map[string]moments {
 }
 
 // active returns the names of all pending and firing alerts, except those in
-// always.
+// always, and those in hiccups that do not fire.
 func (w *watch) active() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var names []string
-	for name := range w.now {
-		if !slices.Contains(always, name) {
+	for name, state := range w.now {
+		if !slices.Contains(always, name) && (state == "firing" || !slices.Contains(hiccups, name)) {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
 	return names
 }
+
+// hiccups lists alerts that one slow moment of the machine keeps pending for minutes, because they have few samples.
+// That reaches nobody. If they fire, they are false alarms like any other.
+var hiccups = []string{"EtcdPeerRoundTripSlow/warning", "EtcdServerPeerRoundTripSlow/warning", "EtcdProbeLatencyHigh/warning"}
 
 // always lists alerts that may fire at any time and are never sent to anyone: the
 // watchdog, and those that only inhibit others.
