@@ -101,7 +101,14 @@ func startExporter(t testing.TB, address string, flags ...string) *exporter {
 func newRig(t *testing.T, s *scenario) *rig {
 	t.Helper()
 	r := &rig{T: t, ctx: t.Context()}
-	r.start(s, "--metrics-interval="+interval.String(), "--config.file="+remedies(t))
+	flags := []string{"--metrics-interval=" + interval.String(), "--config.file=" + remedies(t)}
+
+	// In shortened rules, the 99th percentile is the slowest probe. The quick faults share the machine,
+	// and none of them is about latency. make faults keeps the default.
+	if os.Getenv("ETCD_MONITOR_FAULTS") == "" {
+		flags = append(flags, "--max-latency-ms=1000")
+	}
+	r.start(s, flags...)
 
 	var addresses []string
 	for _, e := range r.exporters {
@@ -240,7 +247,7 @@ func (w *watch) active() []string {
 
 // hiccups lists alerts that one slow moment of the machine keeps pending for minutes, because they have few samples.
 // That reaches nobody. If they fire, they are false alarms like any other.
-var hiccups = []string{"EtcdPeerRoundTripSlow/warning", "EtcdServerPeerRoundTripSlow/warning", "EtcdProbeLatencyHigh/warning"}
+var hiccups = []string{"EtcdPeerRoundTripSlow/warning", "EtcdServerPeerRoundTripSlow/warning"}
 
 // always lists alerts that may fire at any time and are never sent to anyone: the
 // watchdog, and those that only inhibit others.

@@ -128,7 +128,11 @@ func (a *alerting) startExporter() {
 		Logger: slog.New(slog.NewTextHandler(a.log, nil)),
 	}
 	for name, c := range a.clusters {
-		o.Clusters = append(o.Clusters, clusterAt(name, c.Endpoints()))
+		monitored := clusterAt(name, c.Endpoints())
+		if a.pace.factor > 1 { // In shortened rules, the 99th percentile is the slowest probe, which depends on the machine.
+			monitored.Thresholds = config.Thresholds{config.ThresholdMaxLatency: 1}
+		}
+		o.Clusters = append(o.Clusters, monitored)
 	}
 	if a.pace.factor > 1 { // a read times out within a scrape
 		o.LinearizableTimeout = 2 * time.Second
