@@ -148,3 +148,13 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 		t.Errorf("%s: %v", out, err)
 	}
 }
+
+func TestAFailedStartTakesTheFlagAway(t *testing.T) {
+	commands := display.InOrder(Site{Name: Systemd}.ForceNewCluster("true")...)
+	const standIn = "systemctl() { echo $1; [ $1 != start ]; }\n"
+
+	out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIn+strings.Join(commands, "\n")).Output()
+	if string(out) != "set-environment\nstart\nunset-environment\n" || err == nil {
+		t.Errorf("%s: %v", out, err)
+	}
+}

@@ -1,8 +1,6 @@
 package ops
 
 import (
-	"slices"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
@@ -32,9 +30,4 @@ func (s ManualStep) At(site platform.Site) display.Step {
 		return display.Step{Text: s.Text, Commands: s.Commands}
 	}
 	return display.Step{Text: s.Text, Commands: s.commandsAt(site)}
-}
-
-// Restart returns a step that stops etcd, runs commands, and starts it as the only member.
-func Restart(text string, commands []string) ManualStep {
-	return OnPlatform(text, func(site platform.Site) []string { return slices.Concat(site.Stop(), commands, site.StartAndWait()) })
 }
