@@ -1,11 +1,34 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+)
 
 // The label is not called id, because a cluster or a site may already have a label of that name.
 var finding = gauge("etcd_monitor_cluster_finding",
 	"1 while a check finds something. The label code is its ID, and member is empty if it is not about one member. The page and the API have the text and the steps.",
 	"cluster", "code", "member", "severity")
+
+// These use only names of labels that other metrics have too, so no site can have chosen one for itself.
+var (
+	findingRank = gauge("etcd_monitor_cluster_finding_rank",
+		"Place of a present finding in the order of diagnose, from 1 to at most 20. The label status is fault, symptom or remark, "+
+			"cause is the code that explains it, and reason is a text for people.",
+		"cluster", "code", "member", "severity", "status", "cause", "reason")
+	alertCause = gauge("etcd_monitor_cluster_cause",
+		"The deepest cause for the alert of this kind, member and subject, whether or not it fires. The label cause is the text for its "+
+			"description. Of two exporters, the one with the higher value sees more. At most 128 series for a cluster.",
+		"cluster", "kind", "member", "subject", "code", "cause")
+)
+
+// The limits of series for one cluster.
+const (
+	maxRanks  = 20
+	maxCauses = 128
+)
 
 func collectFindings(s *sink, view *fleet.View) {
 	added := map[[3]string]bool{} // Several certificates may expire, and a release may have several bugs.
@@ -16,5 +39,39 @@ func collectFindings(s *sink, view *fleet.View) {
 			added[labels] = true
 			s.add(finding, 1, labels[:]...)
 		}
+	}
+}
+
+func collectRanks(s *sink, view *fleet.View) {
+	ranked := make([][3]string, 0, maxRanks)
+	for i := range view.Health.Findings {
+		f := &view.Health.Findings[i]
+		key := [3]string{string(f.ID), f.Holder(), string(f.Severity)}
+		if !f.Ended.IsZero() || len(ranked) == maxRanks || slices.Contains(ranked, key) {
+			continue
+		}
+		ranked = append(ranked, key)
+
+		status := "fault"
+		if f.Remark {
+			status = "remark"
+		} else if f.ExplainedBy != "" {
+			status = "symptom"
+		}
+		s.add(findingRank, float64(len(ranked)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), f.Words())
+	}
+}
+
+// collectCauses gives most weight to the members that answer: an exporter that reaches fewer than
+// another may only have found a fault of its own. Among equals, a deeper cause counts more.
+func collectCauses(s *sink, view *fleet.View) {
+	weight := 1.0
+	for i := range view.Verdict.Members {
+		weight += 2 * bit(cluster.IsTrue(view.Verdict.Members[i].Up))
+	}
+
+	all := view.Explanations()
+	for _, e := range all[:min(len(all), maxCauses)] {
+		s.add(alertCause, weight+bit(e.Deeper), e.Kind, e.Member, e.Subject, string(e.Cause), e.Text)
 	}
 }

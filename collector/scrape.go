@@ -23,7 +23,8 @@ var (
 )
 
 var scrapeFamilies = []*family{
-	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot, finding,
+	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot,
+	finding, findingRank, alertCause,
 }
 
 func collectScrape(s *sink, view *fleet.View) {
@@ -36,6 +37,8 @@ func collectScrape(s *sink, view *fleet.View) {
 	collectRejected(s, view)
 	collectBlindSpots(s, view)
 	collectFindings(s, view)
+	collectRanks(s, view)
+	collectCauses(s, view)
 }
 
 // collectRejected adds a counter for each field of each member, starting at 0:

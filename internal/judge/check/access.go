@@ -25,15 +25,18 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 	{
 		ID: LoginRejected, Meaning: "etcd requires a login, and we have none or a wrong one.", Needs: []Source{ClientAPI},
 		Explains: unseen, Steps: logIn,
+		Alert: CatchAll,
 	},
 	{
 		ID: StatusDenied, Meaning: "Our user may not read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
 		Steps: grantRoot("In this release, only root can read the status or the member list. In 3.5.32, 3.6.12, 3.7.0 and later, any user can. " +
 			"If you cannot upgrade yet, grant the role root:"),
+		Alert: CatchAll,
 	},
 	{
 		ID: HashDenied, Meaning: "Our user may not read the hashes of the members' data.", Needs: []Source{ClientAPI}, Explains: []ID{DataNotCompared},
 		Steps: grantRoot("A comparison needs the role root in every release. Run this check as a user who has it, or grant it:"),
+		Alert: CatchAll,
 	},
 }}
 

@@ -47,6 +47,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 	{
 		ID: BackupsEndangered, Meaning: "Another tool would delete its backups because our records lie beside them.", Needs: []Source{BackupFiles},
 		Steps: moveRecords,
+		Alert: CatchAll,
 	},
 	byRule("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
 }}

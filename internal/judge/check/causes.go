@@ -42,6 +42,7 @@ var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: SlowDisk, Meaning: "The disk of a member is slow, or stands still.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(whenHeldUp, []ID{QuorumLost}), Steps: lookAtDisk,
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: ShortOfCPU, Meaning: "The process of a member gets too little CPU time.", Needs: inMetricsOrLog, Traits: Cause,
@@ -50,14 +51,17 @@ var causes = subject{name: Causes, checks: []Check{
 			return do(onHost(f.Member)+", see whether other programs (us, sy), other virtual machines (st) or swapping (si) are in the way. "+
 				"If not, raise the CPU limit of its container:", showCPU)
 		},
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: SlowNetwork, Meaning: "The network between members, or to one of them, is slow or broken.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdPeerRoundTripSlow", Explains: []ID{ReadsSlow, MemberUnconfirmed, PartitionSuspected, CauseUnknown}, Steps: pingPeers,
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: LargeReads, Meaning: "Clients read many keys at once, and keep a member busy.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdSlowApplies", Explains: whenBusy, Steps: findTheReader,
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: WriteFlood, Meaning: "Clients write more, or larger values, than the cluster can take.", Needs: inMetricsOrLog, Traits: Cause,
@@ -65,6 +69,7 @@ var causes = subject{name: Causes, checks: []Check{
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("While it lasts, find out which keys are written, and by which program:", s.ctl("census --live=30s"))
 		},
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup holds a member up.", Needs: inMetricsOrLog, Traits: Cause,
@@ -73,10 +78,12 @@ var causes = subject{name: Causes, checks: []Check{
 			return do("Find the job that asks for it, and move it to a quiet hour. Compact more often, so that each run is short. "+
 				"Defragment more rarely, and one member at a time, as in this plan:", s.ctl("defrag --dry-run"))
 		},
+		NoAlert: namedByEffects,
 	},
 	{
 		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and nothing that was found bears on it.", Needs: inMetricsOrLog,
 		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: getOtherEvidence,
+		NoAlert: "Slowness that lasts and elections that repeat have alerts of their own, to which it adds nothing.",
 	},
 }}
 

@@ -44,12 +44,14 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 		Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: fixed("Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
 			"There, this shows what it names:", "openssl x509 -noout -subject -ext subjectAltName -in FILE"),
+		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: CertificateWrongUsage, Meaning: "The certificate of a member does not allow both server and client authentication.",
 		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: fixed("Issue that certificate again, for both server and client authentication. This shows what it allows:",
 			"openssl x509 -noout -ext extendedKeyUsage -in FILE"),
+		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: CertificateOtherCA, Meaning: "The certificate of a member is from another CA than that of its peers, or than ours.",
@@ -57,6 +59,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 		Steps: fixed("Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts, and that of our --cacert. If only ours differs, "+
 			"correct --cacert. A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
+		Traits: Steady, Alert: CatchAll,
 	},
 }}
 
@@ -75,14 +78,18 @@ func findExpiry(s *search) {
 			worst = cluster.Warning
 		}
 
+		var f *Finding
 		switch {
 		case left <= 0:
-			s.add(CertificateExpired, worst, "", "The certificate %s of %s expired %s ago.", c.Subject, where, display.Duration(-left))
+			f = s.add(CertificateExpired, worst, "", "The certificate %s of %s expired %s ago.", c.Subject, where, display.Duration(-left))
 		case left.Seconds() < s.limit(config.ThresholdCertificateCritical):
-			s.add(CertificateExpiring, worst, "", expiring, c.Subject, where, display.Duration(left))
+			f = s.add(CertificateExpiring, worst, "", expiring, c.Subject, where, display.Duration(left))
 		case left.Seconds() < s.limit(config.ThresholdCertificateWarning):
-			s.add(CertificateExpiring, cluster.Warning, "", expiring, c.Subject, where, display.Duration(left))
+			f = s.add(CertificateExpiring, cluster.Warning, "", expiring, c.Subject, where, display.Duration(left))
+		default:
+			continue
 		}
+		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
 	}
 }
 
@@ -125,7 +132,30 @@ func findMismatches(s *search) {
 
 // addMismatch names no member, because a certificate that its peers reject can cut off either side.
 func addMismatch(s *search, id ID, c cluster.Certificate, what string) {
-	s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
+	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
+	f.presenter, f.forClients = s.presenterOf(c), c.Kind == "server"
+}
+
+// presenterOf returns the member at whose address a certificate was seen; "" unless there is exactly one.
+func (e *Evidence) presenterOf(c cluster.Certificate) string {
+	var labels []string
+	for i := range e.Verdict.Members {
+		m := &e.Verdict.Members[i]
+		listed := cluster.Listed(e.Verdict.List, m.ID)
+		addresses := slices.Concat(listed.ClientURLs, listed.PeerURLs, []string{e.Endpoints[m.ID]})
+		for _, f := range e.failedAt(m) {
+			addresses = append(addresses, f.Endpoint)
+		}
+
+		if c.Endpoint != "" && slices.Contains(addresses, c.Endpoint) {
+			labels = append(labels, m.Label)
+		}
+	}
+
+	if len(labels) != 1 {
+		return ""
+	}
+	return labels[0]
 }
 
 // notOurCA describes a certificate that none of our CAs has issued.

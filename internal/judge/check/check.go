@@ -37,6 +37,8 @@ type Check struct {
 	Kinds []string
 	// AlertDiffers says how the limit of the alert differs from ours, and why.
 	AlertDiffers string
+	// NoAlert says why there is no alert, if the exporter can find it as a warning or worse.
+	NoAlert string
 	// Runbook is a runbook or a page of the manual, with an optional section: "EtcdAlarmActive#nospace",
 	// "tasks#health-checks". By default, it is that of the alert.
 	Runbook string
@@ -87,6 +89,8 @@ const (
 	LosesData
 	// StrikesAtStart: it must be removed before any step starts the member.
 	StrikesAtStart
+	// Steady: the text that the exporter finds has no measurement or age in it, so it can be a label.
+	Steady
 )
 
 // Subject is what a group of entries is about.
@@ -115,7 +119,10 @@ var (
 func init() {
 	for _, s := range subjects {
 		for _, c := range s.checks {
-			c.Subject, c.Runbook, position[c.ID] = s.name, cmp.Or(c.Runbook, c.Alert), len(catalogue)
+			if c.Alert != CatchAll || c.ID == CatchAllKind { // That runbook only leads back to the entry.
+				c.Runbook = cmp.Or(c.Runbook, c.Alert)
+			}
+			c.Subject, position[c.ID] = s.name, len(catalogue)
 			catalogue = append(catalogue, c)
 		}
 	}

@@ -91,7 +91,8 @@ func writeEntry(page *strings.Builder, c check.Check) {
 	if c.Alert != "" {
 		line("Alert", link(c.Alert)+".", c.AlertDiffers)
 	}
-	if c.Runbook != c.Alert {
+	line("No alert", c.NoAlert)
+	if c.Runbook != c.Alert && c.Runbook != "" {
 		line("Runbook", link(c.Runbook))
 	}
 	if steps := stepsOfExample(c); len(steps) > 0 {

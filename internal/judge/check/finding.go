@@ -45,6 +45,9 @@ type Finding struct {
 	learner    bool // its member has no vote
 	byOutage   bool // the members that are down account for it
 
+	presenter  string // the member that presents the certificate, if that is known
+	forClients bool   // it does so at a client URL, which other members do not use
+
 	mayCause []ID           // for a known defect
 	mend     []display.Step // in place of the steps of the entry, with the paths of this host
 	site     platform.Site  // of a member on this host
@@ -65,6 +68,15 @@ func (f Finding) showsWhyItStopped() bool {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
 	}
 	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+}
+
+// canReach reports whether the finding can have an effect on that member, or on the cluster for "".
+func (f Finding) canReach(member string) bool {
+	own := f.Member
+	if f.forClients {
+		own = f.presenter
+	}
+	return own == "" || member == "" || own == member
 }
 
 // About reports whether the finding names that member.

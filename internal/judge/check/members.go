@@ -31,29 +31,31 @@ var (
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added and has never started.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdMemberUnstarted",
+		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberUnstarted",
 		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
 		ID: MemberDown, Meaning: "A member that has answered before, or has a configured endpoint, does not answer.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdMemberDown",
+		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberDown",
 		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown, PeerDown}), Steps: findOutWhyItIsDown,
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member answers, but does not take part in the quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Connection, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
+		Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
 		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}),
 		Steps: fixed("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},
 	{
 		ID: MemberUnknown, Meaning: "A member was never reached, or rejects our requests.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
+		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
+		NoAlert: onlyUnknown,
 	},
 	{
 		ID: MemberUnconfirmed, Meaning: "A member answers and has a leader, but serves no linearizable read.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Connection, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
+		Traits: DecidesHealth | Connection | Steady, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
 		Steps: fixed("Check which leader the member follows:", showStatus),
+		Alert: CatchAll,
 	},
 	{
 		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},

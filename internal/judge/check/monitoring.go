@@ -25,5 +25,6 @@ var monitoring = subject{name: Monitoring, checks: []Check{
 	byRule("remedy_proposed", "EtcdRemedyProposed", "A policy proposes a remedy."),
 	byRule("remedy_failed", "EtcdRemedyFailed", "A remedy has failed."),
 	byRule("lock_left_behind", "EtcdLockLeftBehind", "An operation has held the lock for too long."),
+	byRule(CatchAllKind, CatchAll, "A finding that has no alert of its own has lasted for ten minutes."),
 	byRule("watchdog", "EtcdMonitorWatchdog", "Alerts are delivered. This one always fires."),
 }}

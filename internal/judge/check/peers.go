@@ -29,14 +29,15 @@ var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClose
 		ID: PeerPortClosed, Meaning: "No connection can be made to the peer URL of a member that is not down.", Needs: []Source{PeerPorts},
 		Limits:   "A firewall often keeps clients from all peer ports, so a member counts only if it is in trouble, or if the port of another is open.",
 		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork}, Runbook: newAddress, Steps: openPeerPort,
+		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL leads to its own host only.", Needs: []Source{ClientAPI},
-		Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
 	},
 	{
 		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on another host than its client URLs.", Needs: []Source{ClientAPI},
-		Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that we reach over the network advertises only addresses of each client's own host.",

@@ -35,16 +35,17 @@ const (
 var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
 	{
 		ID: NotObserved, Meaning: "The first round of requests has not ended.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Steps: fixed("Wait a few seconds."),
+		Steps:   fixed("Wait a few seconds."),
+		NoAlert: onlyUnknown,
 	},
 	{
 		ID: SplitBrain, Meaning: "Two leaders serve linearizable reads at the same time.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
+		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
 		Steps: fixed("Stop all writes to both halves, then check which leader each member follows:", showStatus),
 	},
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdClusterIDMismatch",
+		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown},
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
@@ -57,30 +58,32 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		Runbook: "platforms#k3s-and-rke2", Steps: fixed("Monitor the database behind that server instead."),
 	},
 	{
-		ID: Unreachable, Meaning: "No endpoint answers.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection,
+		ID: Unreachable, Meaning: "No endpoint answers.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady,
 		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
 		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: findOutWhatIsDown,
 	},
 	{
 		ID: QuorumUnknown, Meaning: "The answers prove neither that there is a quorum nor that it is lost.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection, Runbook: "EtcdMonitorScrapeErrors", Steps: findOutAboutQuorum,
+		Traits: DecidesHealth | Outage | Connection | Steady, Runbook: "EtcdMonitorScrapeErrors", Steps: findOutAboutQuorum,
 	},
 	{
 		ID: QuorumLost, Meaning: "Members answer, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection, Alert: "EtcdQuorumLost",
+		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdQuorumLost",
 		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
 	},
 	{
 		ID: EndpointNotMember, Meaning: "A configured endpoint of a cluster of one or two belongs to no member, and does not answer.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addOrForget,
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addOrForget,
 	},
 	{
 		ID: MembersUnknown, Meaning: "There is a quorum, but no member returns the member list.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Steps: fixed("Check that the endpoints lead to the members themselves, and that our user may read this list:", showMembers),
+		Steps:   fixed("Check that the endpoints lead to the members themselves, and that our user may read this list:", showMembers),
+		NoAlert: onlyUnknown,
 	},
 	{
 		ID: ToleranceUnknown, Meaning: "There is a quorum, but the state of some voting members is unknown.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Steps: reachAllMembers,
+		NoAlert: onlyUnknown,
 	},
 	{
 		ID: NoFaultTolerance, Meaning: "The quorum is lost if one more member fails.", Needs: []Source{ClientAPI},

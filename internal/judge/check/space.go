@@ -36,7 +36,7 @@ const (
 var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
 	{
 		ID: AlarmActive, Meaning: "An alarm is active. With NOSPACE or CORRUPT, the cluster rejects writes.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth, Alert: "EtcdAlarmActive", Steps: endAlarm,
+		Traits: DecidesHealth | Steady, Alert: "EtcdAlarmActive", Steps: endAlarm,
 	},
 	{
 		ID: DatabaseTooLarge, Meaning: "A database is larger than the configured limit.", Needs: []Source{ClientAPI},

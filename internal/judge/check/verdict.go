@@ -65,7 +65,7 @@ func explains(cause, effect *Finding) bool {
 	case cause.Member == "" && cause.ID.Has(Stops):
 		return effect.Member == "" // The log does not say which member it is about.
 	}
-	return cause.Member == "" || effect.Member == "" || cause.Member == effect.Member
+	return cause.canReach(effect.Member)
 }
 
 // withoutNeedlessUnknown drops the finding that a cause is unknown if another one bears on it.

@@ -25,18 +25,21 @@ const (
 
 var versions = subject{name: Versions, detectors: []func(*search){findVersions}, checks: []Check{
 	{
-		ID: ReleaseLosesData, Meaning: "A member runs a release that etcd's maintainers advise against.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: ReleaseLosesData, Meaning: "A member runs a release that etcd's maintainers advise against.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady,
 		Steps: fixed("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
+		Alert: CatchAll,
 	},
 	{
 		ID: VersionSkew, Meaning: "Members run different versions.", Needs: []Source{ClientAPI, Log}, Alert: "EtcdVersionSkew",
-		Steps: fixed("Bring all members to one version, by one minor version at a time."),
+		Steps:        fixed("Bring all members to one version, by one minor version at a time."),
+		AlertDiffers: "The alert waits a day, to leave time for the work.",
 	},
 	{
 		ID: DowngradeOpen, Meaning: "A downgrade is enabled.", Needs: []Source{ClientAPI}, Alert: "EtcdDowngradeOpen",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
 		},
+		AlertDiffers: "The alert waits a day, to leave time for the work.",
 	},
 	{
 		ID: VersionUnsupported, Meaning: "A minor version gets no fixes any more.", Needs: []Source{ClientAPI, Log}, Steps: upgrade,
@@ -44,6 +47,8 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	{
 		ID: KnownDefect, Meaning: "A release has a known bug that can lose or leak data, or stall clients.", Needs: []Source{ClientAPI, Log},
 		Limits: "The list of bugs is of " + ReleasesAsOf + ".", Steps: upgrade,
+		Traits:  Steady,
+		NoAlert: "Nearly every release but the newest has one, so it would hardly ever end. A critical one is also release_loses_data.",
 	},
 	{
 		ID: KubernetesSkew, Meaning: "API servers of different versions of Kubernetes use the cluster.", Needs: []Source{MemberMetrics},
@@ -51,6 +56,7 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	},
 	{
 		ID: TooOldForKubernetes, Meaning: "The API servers require a newer release of etcd.", Needs: []Source{MemberMetrics}, Steps: upgrade,
+		Traits: Steady, Alert: CatchAll,
 	},
 }}
 

@@ -251,7 +251,8 @@ func (m *monitor) view(v cluster.Verdict) View {
 	for _, e := range m.observer.Members() {
 		view.Endpoints[e.Member] = e.URL
 	}
-	view.Configured, view.PeerPorts = m.config().Endpoints, m.observer.PeerPorts(&v)
+	view.Config = m.config()
+	view.Configured, view.PeerPorts = view.Config.Endpoints, m.observer.PeerPorts(&v)
 	view.Certificates = relevant(m.observer.Certificates(), now)
 	for _, adv := range m.observer.Advertised() {
 		if label, ok := labels[adv.Member]; ok {

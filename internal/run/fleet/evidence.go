@@ -40,6 +40,14 @@ func (v *View) Findings(cfg config.Cluster, ctl string, now time.Time) []check.F
 	return check.Advise(v.Health.Findings, check.Situation{Evidence: *v.Evidence(now), Config: cfg, Ctl: ctl})
 }
 
+// Explanations returns what the findings add to the alerts.
+func (v *View) Explanations() []check.Explanation {
+	if !v.Health.HasExplanations() {
+		return nil
+	}
+	return check.Explain(v.Health.Findings, check.Situation{Evidence: *v.Evidence(v.Verdict.Start.Add(v.SnapshotAge)), Config: v.Config})
+}
+
 // currentDigests leaves out the metrics of a member that is down, or whose last reading has failed.
 func (v *View) currentDigests() map[cluster.ID]cluster.Digest {
 	digests := make(map[cluster.ID]cluster.Digest, len(v.Digests))

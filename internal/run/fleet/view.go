@@ -38,6 +38,9 @@ type View struct {
 	// BackupsPending: backups are configured, but their first check has not ended.
 	BackupsPending bool
 
+	// Config is how we connect, on which the steps in alerts depend.
+	Config config.Cluster
+
 	// KeysLost is how many keys a recent sharp fall took; 0 if there was none.
 	KeysLost cluster.Opt[int64]
 

@@ -1,0 +1,120 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// The alert for the entries that have none of their own, and its kind.
+const (
+	CatchAll     = "EtcdFindingPersists"
+	CatchAllKind = "finding_persists"
+)
+
+// Reasons that several entries have for raising no alert.
+const (
+	namedByEffects = "It is judged over seconds. If it lasts, the alerts on latency, disks and stalls fire, and name it as their cause."
+	onlyUnknown    = "It is a gap in what we see, not a fault. A quorum that is unknown has an alert."
+)
+
+// alertKind says which findings bear on the exporter's alerts of one kind.
+type alertKind struct {
+	kind string
+	own  []ID // they report the same fault as the alert
+	// follows lists direct causes. Rules see more history than we do, so they may fire without a finding of their own.
+	follows []ID
+
+	ofMember  bool // the alert has the label member
+	byDetail  bool // there is one alert for each Detail
+	viaLeader bool // what holds up the leader also causes it on other members
+	byProbes  bool // it is measured from here, so our own network counts
+}
+
+var (
+	strained  = []ID{SlowDisk, ShortOfCPU, LargeReads, WriteFlood, Maintenance}
+	delayed   = slices.Concat(strained, []ID{SlowNetwork, WALFsyncSlow})
+	behind    = slices.Concat(delayed, []ID{PartitionSuspected})
+	notServed = slices.Concat(delayed, []ID{QuorumLost})
+)
+
+// alertKinds begins with the pages, because the number of explanations is limited.
+var alertKinds = []alertKind{
+	{kind: "quorum_lost", own: []ID{QuorumLost}},
+	{kind: "cluster_unreachable", own: []ID{Unreachable, NotEtcd}},
+	{kind: "quorum_unknown", own: []ID{QuorumUnknown}},
+	{kind: "split_brain", own: []ID{SplitBrain}},
+	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
+	{kind: "data_inconsistent", own: []ID{DataInconsistent}},
+	{kind: "revision_went_back", own: []ID{RevisionWentBack}},
+	{kind: "latency_slo_burn", follows: notServed, byProbes: true},
+	{kind: "grpc_error_budget_burn", follows: slices.Concat(notServed, []ID{AlarmActive})},
+	{kind: "member_data_differs", own: []ID{MemberDataDiffers}, ofMember: true},
+	{kind: "alarm_active", own: []ID{AlarmActive}, ofMember: true, byDetail: true},
+	{kind: "network_partition", own: []ID{PartitionSuspected}, ofMember: true},
+	{kind: "database_near_quota", own: []ID{DatabaseNearQuota}, ofMember: true},
+	{kind: "wal_fsync_slow", own: []ID{WALFsyncSlow}, follows: strained, ofMember: true},
+	{kind: "certificate_expiring", own: []ID{CertificateExpired, CertificateExpiring}, byDetail: true},
+
+	{kind: "member_down", own: []ID{MemberDown, MemberUnknown}, ofMember: true},
+	{kind: "endpoint_down", own: []ID{EndpointNotMember}},
+	{kind: "member_unstarted", own: []ID{MemberUnstarted}},
+	{kind: "no_fault_tolerance", own: []ID{NoFaultTolerance, TooFewMembers}},
+	{kind: "leader_flapping", follows: []ID{SlowDisk, ShortOfCPU, SlowNetwork}},
+	{kind: "revision_lag", follows: slices.Concat(behind, []ID{MemberDataDiffers}), ofMember: true},
+
+	{kind: "database_too_large", own: []ID{DatabaseTooLarge}, ofMember: true},
+	{kind: "database_filling_up", own: []ID{DatabaseFillingUp}, follows: []ID{CompactionStopped}, ofMember: true},
+	{kind: "compaction_stalled", own: []ID{CompactionStopped}},
+	{kind: "snapshot_never_taken", own: []ID{SnapshotNeverTaken}, follows: []ID{BackupsUnreadable}},
+	{kind: "snapshot_too_old", own: []ID{SnapshotTooOld}},
+	{kind: "slow_watchers", own: []ID{WatchersSlow}, ofMember: true},
+
+	{kind: "latency_high", own: []ID{ReadsSlow}, follows: delayed, ofMember: true, viaLeader: true, byProbes: true},
+	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, ofMember: true},
+	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, follows: strained, ofMember: true},
+	{kind: "peer_round_trip_slow", follows: []ID{SlowNetwork}, ofMember: true},
+	{kind: "proposals_pending", follows: slices.Concat(behind, []ID{QuorumLost}), ofMember: true, viaLeader: true},
+	{kind: "proposals_failing", follows: behind, ofMember: true, viaLeader: true},
+	{kind: "apply_lag", follows: strained, ofMember: true},
+	{kind: "slow_applies", follows: strained, ofMember: true},
+	{kind: "cpu_high", follows: []ID{LargeReads, WriteFlood}, ofMember: true},
+}
+
+// ExplainedKinds returns the kinds of the alerts for which Explain may have a text, and whether that is for one member.
+func ExplainedKinds() map[string]bool {
+	kinds := map[string]bool{CatchAllKind: true}
+	for _, k := range alertKinds {
+		kinds[k.kind] = k.ofMember
+	}
+	return kinds
+}
+
+// caught reports whether the finding raises the alert CatchAll if it lasts.
+func (f Finding) caught() bool {
+	return f.Severity == cluster.Warning && f.ID.Check().Alert == CatchAll && !f.over()
+}
+
+// HasExplanations reports whether Explain may return any. It spares a healthy cluster the work.
+func (h Health) HasExplanations() bool {
+	return slices.ContainsFunc(h.Findings, func(f Finding) bool {
+		return !f.Remark || f.caught() || f.ID.Check().Subject == Backup
+	})
+}
+
+// causes reports whether a finding is a direct cause of the alert about that member, or about the cluster for "".
+func (k *alertKind) causes(s *Situation, f *Finding, member string) bool {
+	switch {
+	case !slices.Contains(k.follows, f.ID), f.over(), f.Detail == FromMonitor && !k.byProbes:
+		return false
+	case f.Member == "", f.Member == member, f.ID == AlarmActive:
+		return true
+	case k.ofMember && (!k.viaLeader || f.Detail == FromMonitor):
+		return false
+	}
+
+	// One follower does not hold up the others.
+	m := s.member(f.Member)
+	leads := m != nil && m.ID == s.Verdict.Leader.Leader && f.Detail != FromMonitor
+	return leads || 2*len(s.membersWith(f.ID)) >= len(s.Verdict.Members)
+}

@@ -1,0 +1,216 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+)
+
+// Explanation is what the findings add to one alert, whether or not that fires.
+type Explanation struct {
+	// These identify the alert. Subject is the type of an alarm, a certificate, or the code of the alert CatchAll.
+	Kind, Member, Subject string
+
+	Cause  ID
+	Deeper bool   // otherwise, Cause only reports the fault of the alert itself
+	Text   string // at most 1000 bytes, without measurements; it contains untrusted remote input
+}
+
+// The limits of the parts of a text, in bytes. It becomes a label, and some stores take only 1024.
+const (
+	maxNames = 120
+	maxWords = 300
+	maxStep  = 400
+)
+
+// Explain returns the deepest cause for each alert on which the concluded findings bear.
+func Explain(findings []Finding, s Situation) []Explanation {
+	s.findings, s.site = findings, s.Config.SiteOf(s.clues()...)
+	nodes := link(findings)
+
+	var all []Explanation
+	for i := range alertKinds {
+		all = append(all, alertKinds[i].explain(&s, nodes)...)
+	}
+	for _, n := range nodes {
+		same := func(e Explanation) bool { return e.Subject == string(n.ID) && e.Member == n.Member }
+		if n.caught() && !slices.ContainsFunc(all, same) {
+			all = append(all, s.explain(Explanation{Kind: CatchAllKind, Member: n.Member, Subject: string(n.ID)}, []*node{n}, nil))
+		}
+	}
+	return all
+}
+
+// explain returns the explanations for all alerts of the kind.
+func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
+	var alerts []Explanation
+	own := map[Explanation][]*node{}
+	add := func(member, detail string, found ...*node) {
+		alert := Explanation{Kind: k.kind}
+		if k.ofMember {
+			alert.Member = member
+		}
+		if k.byDetail {
+			alert.Subject = detail
+		}
+		if _, known := own[alert]; !known {
+			alerts = append(alerts, alert)
+		}
+		own[alert] = append(own[alert], found...)
+	}
+
+	for _, n := range nodes {
+		if slices.Contains(k.own, n.ID) && !n.over() {
+			add(n.Member, n.Detail, n)
+		}
+	}
+	if s.has(k.follows...) {
+		add("", "")
+		for i := range s.Verdict.Members {
+			add(s.Verdict.Members[i].Label, "")
+		}
+	}
+
+	for _, alert := range alerts {
+		direct := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !k.causes(s, &n.Finding, alert.Member) })
+		if len(own[alert]) > 0 || len(direct) > 0 && k.ofMember == (alert.Member != "") {
+			all = append(all, s.explain(alert, own[alert], direct))
+		}
+	}
+	return all
+}
+
+// explain completes the explanation of an alert from its own findings and its direct causes.
+func (s *Situation) explain(e Explanation, own, direct []*node) Explanation {
+	var roots []*node
+	for _, n := range own {
+		roots = append(roots, n.deepestCauses(n.Member)...)
+	}
+	for _, n := range direct {
+		roots = append(roots, n.orDeeper(n.Member)...)
+	}
+	e.Deeper = len(roots) > 0
+	if !e.Deeper {
+		roots = own
+	}
+
+	// What was found on the alert's own member comes first, and then the order is that of diagnose.
+	slices.SortFunc(roots, func(a, b *node) int { return a.index - b.index })
+	first := roots[max(0, slices.IndexFunc(roots, func(n *node) bool { return e.Member != "" && n.Holder() == e.Member && !n.over() }))]
+
+	e.Cause = first.ID
+	e.Text = first.heading(e.Deeper) + " (" + named(first.ID, roots) + "): " + first.Words()
+	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.over() }); i >= 0 {
+		e.Text += " Also found: " + named(roots[i].ID, roots) + "."
+	}
+	if step := s.firstStep(first.Finding); step != "" {
+		e.Text += " First step: " + shorten(step, maxStep)
+	}
+	return e
+}
+
+// deepestCauses returns the causes of a finding that have none themselves. On the way through a
+// finding about the whole cluster, it does not stray to another member than the given one.
+func (n *node) deepestCauses(member string) (roots []*node) {
+	for _, c := range n.causes {
+		switch {
+		case c.ID == Unreachable: // It only sums up the members, and its causes are linked with them too.
+		case c.canReach(member):
+			roots = append(roots, c.orDeeper(cmp.Or(member, c.Member))...)
+		}
+	}
+	return roots
+}
+
+// orDeeper returns the deepest causes of a finding, or the finding if it has none.
+func (n *node) orDeeper(member string) []*node {
+	if roots := n.deepestCauses(member); len(roots) > 0 {
+		return roots
+	}
+	return []*node{n}
+}
+
+// heading says how much is claimed.
+func (f Finding) heading(deeper bool) string {
+	switch {
+	case !deeper:
+		return "Found"
+	case f.over():
+		return "Probable cause, no longer seen"
+	case f.ID.Has(Cause | Slowness):
+		return "Probable cause"
+	}
+	return "Cause"
+}
+
+// named returns an ID with the members on which it was found.
+func named(id ID, nodes []*node) string {
+	var labels []string
+	for _, n := range nodes {
+		if n.ID == id && n.Holder() != "" {
+			labels = append(labels, n.Holder())
+		}
+	}
+	if len(labels) == 0 {
+		return string(id)
+	}
+
+	slices.Sort(labels)
+	return shorten(string(id)+" on "+display.List(slices.Compact(labels)), maxNames)
+}
+
+// Holder returns the member of the finding, or the one that presents its certificate; "" if there is none.
+func (f Finding) Holder() string { return cmp.Or(f.Member, f.presenter) }
+
+// Words describes the finding without measurements, so that as a label it does not create a series
+// with each scrape. It contains untrusted remote input.
+func (f Finding) Words() string {
+	words := f.ID.Check().Meaning
+	if f.ID.Has(Steady) {
+		words = f.Text
+	}
+
+	switch {
+	case f.ID.Has(Connection) && len(f.Figures) > 0: // These are addresses and the reasons of their failures.
+		words += " Seen at " + strings.Join(f.Figures, "; ") + "."
+	case f.ID.Check().Subject == Certificates && f.Detail != "":
+		words += " It is " + f.Detail + "."
+	}
+	return shorten(words, maxWords)
+}
+
+// firstStep leaves out commands. They have revisions and paths in them, and hold only with the
+// environment that diagnose prints. A channel may also cut them short.
+func (s *Situation) firstStep(f Finding) string {
+	advise := f.ID.Check().Steps
+	if advise == nil {
+		return "Follow the runbook."
+	}
+
+	steps := advise(s, f)
+	if len(steps) == 0 {
+		return ""
+	}
+
+	// The steps for a learner and for an odd quota begin with the size of a database, which keeps changing.
+	measured := func(d space.Database) bool { return strings.HasPrefix(steps[0].Text, d.Usage()) }
+	if f.ID.Check().Subject == Space && slices.ContainsFunc(space.Of(&s.Verdict, s.Quotas).Databases, measured) {
+		return "Run diagnose, which has the steps for this member."
+	}
+	if strings.HasSuffix(steps[0].Text, ":") {
+		return steps[0].Text + " see diagnose for the command."
+	}
+	return steps[0].Text
+}
+
+// shorten returns one line of valid UTF-8, of at most that many bytes.
+func shorten(text string, limit int) string {
+	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "\uFFFD")), " ")
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit-len("…")], "") + "…"
+}
