@@ -25,7 +25,7 @@ type checkPrometheus struct {
 
 func addCheckPrometheus(check *kingpin.CmdClause) verb {
 	cmd := check.Command("prometheus", "Ask a running Prometheus, Thanos, Mimir or VictoriaMetrics which targets are down, "+
-		"which rules are missing, which alerts cannot fire, and where critical alerts would go. This only reads. "+
+		"which rules are missing, which alerts cannot fire, and where each alert would go. This only reads. "+
 		"Exit codes: 0 no problem, 1 the check failed, 2 invalid flags, 3 warnings, 4 critical problems, 5 not all could be checked.")
 	return verb{name: cmd.FullCommand(), run: newCheckPrometheus(cmd).run}
 }

@@ -35,6 +35,11 @@ func (s Selector) Admits(some map[string]string) bool {
 	})
 }
 
+// Reads reports whether the selector reads the series with exactly these labels, which include its name.
+func (s Selector) Reads(all map[string]string) bool {
+	return !slices.ContainsFunc(s.matchers, func(m *labels.Matcher) bool { return !m.Matches(all[m.Name]) })
+}
+
 // Selectors returns all selectors, whether the query needs their series or not.
 func (q Query) Selectors() (all []Selector) {
 	walk(q.expr, func(node parser.Node) {

@@ -6,12 +6,14 @@ package wiring
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -80,6 +82,8 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 	if err := p.stopClock(ctx); err != nil {
 		return fmt.Errorf("%s: %w", c.base, err)
 	}
+	f.now = p.now
+	f.prometheus = p.state(ctx)
 	f.rules, f.settings = answerOf(p.rules(ctx)), answerOf(p.settings(ctx))
 	f.alertmanagers = answerOf(p.alertmanagers(ctx))
 
@@ -87,13 +91,13 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 		set.err = p.series(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
 	}
 	f.up = answerOf(p.up(ctx, f.sets))
-	if slices.ContainsFunc(f.ourTargets(), func(s sample) bool { return s.Value == 0 }) {
-		f.targets = answerOf(p.targets(ctx))
-	}
 
 	if o.Alertmanager.URL != "" {
-		f.routing = new(answerOf(alertmanager.routing(ctx)))
+		f.collectAlertmanager(ctx, alertmanager, p)
 	}
+
+	// This is the largest response, so it must not use up the time of the others.
+	f.targets = answerOf(p.targets(ctx))
 	return nil
 }
 
@@ -103,7 +107,7 @@ type prometheus struct {
 
 	site promql.Site
 	// now is the time of all queries, so that a target that goes down meanwhile does not seem to lack series.
-	now string
+	now time.Time
 }
 
 func (p *prometheus) stopClock(ctx context.Context) error {
@@ -116,14 +120,14 @@ func (p *prometheus) stopClock(ctx context.Context) error {
 	case len(now) != 1:
 		return errors.New("the server does not evaluate queries")
 	}
-	p.now = strconv.FormatFloat(float64(now[0].Value), 'f', 3, 64)
+	p.now = time.UnixMilli(int64(now[0].Value * 1000))
 	return nil
 }
 
 func (p *prometheus) query(ctx context.Context, query string) ([]sample, error) {
 	parameters := url.Values{"query": {query}}
-	if p.now != "" {
-		parameters.Set("time", p.now)
+	if !p.now.IsZero() {
+		parameters.Set("time", strconv.FormatFloat(float64(p.now.UnixMilli())/1000, 'f', 3, 64))
 	}
 	var data struct {
 		ResultType string
@@ -142,6 +146,7 @@ func (p *prometheus) rules(ctx context.Context) ([]loadedRule, error) {
 	var data struct {
 		Groups []struct {
 			Name, File string
+			Interval   float64 // in seconds
 			Rules      []loadedRule
 		}
 	}
@@ -153,6 +158,7 @@ func (p *prometheus) rules(ctx context.Context) ([]loadedRule, error) {
 	for _, group := range data.Groups {
 		for _, r := range group.Rules {
 			r.group, r.file = group.Name, group.File
+			r.interval = model.Duration(group.Interval * float64(time.Second))
 			all = append(all, r)
 		}
 	}
@@ -182,17 +188,4 @@ func (p *prometheus) targets(ctx context.Context) ([]target, error) {
 	var data struct{ ActiveTargets []target }
 	err := p.api(ctx, "/api/v1/targets", url.Values{"state": {"active"}}, &data)
 	return data.ActiveTargets, err
-}
-
-func (c *client) routing(ctx context.Context) (routing, error) {
-	const path = "/api/v2/status"
-	body, err := c.read(ctx, path, nil)
-	if err != nil {
-		return routing{}, fmt.Errorf("%s%s: %w", c.base, path, err)
-	}
-	var status struct{ Config struct{ Original string } }
-	if json.Unmarshal(body, &status) != nil {
-		return routing{}, fmt.Errorf("%s%s: the response is not one of Alertmanager's API", c.base, path)
-	}
-	return parseRouting(status.Config.Original)
 }

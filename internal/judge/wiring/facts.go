@@ -4,8 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"time"
 
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
@@ -19,16 +22,23 @@ type facts struct {
 	// watchdog says that the dead man's switch has a receiver.
 	watchdog bool
 
+	// now is the time of Prometheus.
+	now           time.Time
+	prometheus    state
 	rules         answer[[]loadedRule]
 	settings      answer[settings]
 	alertmanagers answer[[]string]
 	up            answer[upSeries]
-	// targets is asked for only if one is down, because the list has all targets of the server.
-	targets answer[[]target]
+	targets       answer[[]target]
 
 	// routing is nil if no Alertmanager is given. inhibitions are the bundled ones.
 	routing     *answer[routing]
 	inhibitions []inhibition
+
+	alertmanagerURL string
+	alertmanager    state
+	silences        answer[[]silence]
+	transit         answer[transit]
 }
 
 // answer is a value, or the reason why it is unknown.
@@ -82,20 +92,24 @@ func (n *number) UnmarshalJSON(data []byte) error {
 
 // target is an element of /api/v1/targets.
 type target struct {
-	Labels                       labels
-	ScrapeURL, Health, LastError string
+	Labels                        labels
+	ScrapeURL, Health, LastError  string
+	ScrapeInterval, ScrapeTimeout string
 }
 
 // loadedRule is an element of /api/v1/rules. Its durations are in seconds.
 type loadedRule struct {
-	Name, Query, Health, LastError string
-	Labels                         labels
-	Duration                       float64
+	Name, Type, Query, Health, LastError string
+	Labels                               labels
+	Duration                             float64
 	// vmalert has its own name for this field, and older releases of Thanos leave it out.
 	KeepFiringFor   *float64
 	VMKeepFiringFor *float64 `json:"keep_firing_for"`
 
 	group, file string
+	interval    model.Duration
+	// scope admits the clusters of its release, and is nil for all.
+	scope *promql.Selector
 }
 
 // settings is what the configuration of Prometheus says about the labels of alerts.
@@ -106,10 +120,23 @@ type settings struct {
 	}
 	Alerting struct {
 		Relabelling   promql.Relabelling `yaml:"alert_relabel_configs"`
-		Alertmanagers []struct {
-			Relabelling []any `yaml:"alert_relabel_configs"`
+		Alertmanagers []destination
+	}
+}
+
+// destination is an element of `alerting.alertmanagers`.
+type destination struct {
+	Relabelling *promql.Relabelling          `yaml:"alert_relabel_configs"`
+	Static      []struct{ Targets []string } `yaml:"static_configs"`
+}
+
+func (d destination) lists(address string) bool {
+	for _, group := range d.Static {
+		if slices.Contains(group.Targets, address) {
+			return true
 		}
 	}
+	return false
 }
 
 func parseSettings(text string) (settings, error) {

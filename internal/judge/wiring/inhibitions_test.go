@@ -93,12 +93,10 @@ func TestJudgeInhibitions(t *testing.T) {
 			f.sets[ofExporter].witnesses, f.sets[ofNative].witnesses, f.up.value = nil, nil, upSeries{}
 			f.routing.value.Inhibitions = old
 		}},
-		{name: "kube-prometheus-stack", change: having(`
-- {source_matchers: [severity = critical], target_matchers: [severity =~ warning|info], equal: [namespace, alertname]}
-- {source_matchers: [severity = warning], target_matchers: [severity = info], equal: [namespace, alertname]}
-- {source_matchers: [alertname = InfoInhibitor], target_matchers: [severity = info], equal: [namespace]}
-- {target_matchers: [alertname = InfoInhibitor]}`)},
-		{name: "deprecated keys", change: having("[{source_match: {severity: critical}, target_match: {severity: warning}}]")},
+		{
+			name: "deprecated keys", codes: "inhibitions_by_others",
+			change: having("[{source_match: {severity: critical}, target_match: {severity: warning}}]"),
+		},
 		{name: "deprecated keys, for pages", codes: mutes, change: having("[{target_match_re: {severity: crit.*}}]")},
 		{name: "another team", change: having("[{target_matchers: [team=web]}]")},
 		{name: "another cluster", change: having("[{target_matchers: [cluster=test]}]")},

@@ -49,7 +49,7 @@ var exceptions = []exception{
 	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scraped).before36},
 	{prefixes: "etcd_debugging_server_alarms etcd_network_snapshot_send_failures etcd_request_errors_total", withFault: true},
 	{prefixes: "etcd_monitor_member_unreachable etcd_monitor_member_digest_error", withFault: true},
-	{prefixes: "etcd_monitor_cluster_quorum_unknown", withFault: true},
+	{prefixes: "etcd_monitor_cluster_quorum_unknown etcd_monitor_cluster_finding etcd_monitor_cluster_cause", withFault: true},
 	{
 		prefixes: "etcd_network_peer_ etcd_network_active_peers etcd_monitor_member_peer_ etcd_monitor_member_data_differs",
 		needs:    "a second member", applies: (*scraped).alone,

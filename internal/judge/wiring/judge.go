@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -21,31 +22,38 @@ type judgement struct {
 	broken map[*rule]bool
 	// clusters are those of the sets in use.
 	clusters []*scraped
-	// kept has whether the result of a rule can have a label.
-	kept map[ruleLabel]bool
+
+	// destination is the relabelling that is only for the given Alertmanager, or nil.
+	destination *promql.Relabelling
+	// alerts are all that can fire, and delivered those for people whose route has a channel.
+	alerts, delivered []possibleAlert
 }
 
 // judge returns what follows from the facts. It makes no request and reads no clock.
-func judge(f *facts, allowUnchecked []string) Report {
-	j := &judgement{
-		facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}, kept: map[ruleLabel]bool{},
-	}
+func judge(f *facts, allowUnchecked []string) Report { return judged(f, allowUnchecked).report }
+
+func judged(f *facts, allowUnchecked []string) *judgement {
+	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}}
 	j.report = Report{
 		Findings: []Finding{}, NotChecked: []Unchecked{}, Targets: []Target{},
-		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{},
+		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{}, OtherRoutes: []Route{},
 	}
 
 	// Causes come before their consequences, and findings of one severity stay in this order.
+	j.judgeServers()
+	j.judgeIntervals()
 	j.judgeTargets()
 	for _, set := range j.judgeRules() {
 		j.judgeSeries(set)
 	}
+	j.judgeCoverage()
 	j.judgeLabels()
 	j.judgeNames()
+	j.judgeForeignRules()
 	j.judgeDelivery()
 
 	j.report.conclude()
-	return j.report
+	return j
 }
 
 // find adds a finding about the items. Equal findings become one, so that a fleet fits on a screen.
@@ -59,7 +67,12 @@ func (j *judgement) find(f Finding, items ...string) {
 }
 
 func (j *judgement) skip(subject, format string, args ...any) {
-	u := Unchecked{Subject: subject, Reason: foreign(fmt.Sprintf(format, args...)), Allowed: slices.Contains(j.allowed, subject)}
+	j.note(Unchecked{Subject: subject, Reason: fmt.Sprintf(format, args...)})
+}
+
+func (j *judgement) note(u Unchecked) {
+	u.Reason = foreign(u.Reason)
+	u.Allowed = u.Allowed || slices.Contains(j.allowed, u.Subject)
 	if !slices.Contains(j.report.NotChecked, u) {
 		j.report.NotChecked = append(j.report.NotChecked, u)
 	}

@@ -2,15 +2,15 @@ package wiring
 
 import (
 	"fmt"
-	"maps"
+	"net/url"
 	"slices"
-	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// judgeDelivery follows the critical alerts from Prometheus to their receivers.
+// judgeDelivery follows every alert from Prometheus to its receivers.
 func (j *judgement) judgeDelivery() {
 	j.report.Alertmanagers = unique(slices.Clone(j.alertmanagers.value))
 	elsewhere := len(j.report.Rules) == 0 && slices.ContainsFunc(j.sets, func(s *setFacts) bool { return len(s.recorded) > 0 })
@@ -21,138 +21,210 @@ func (j *judgement) judgeDelivery() {
 		j.skip(subjectAlertmanagers, "whether alerts are sent to any: another server may evaluate the rules")
 	case len(j.alertmanagers.value) == 0:
 		j.find(Finding{
-			Code: "no_alertmanager", Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
+			Code: codeNoAlertmanager, Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
 			Advice: "Add one to `alerting.alertmanagers`, or repair its discovery.",
 		})
 	}
 
 	switch {
 	case j.routing == nil:
-		unasked := Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not given", Allowed: true}
-		j.report.NotChecked = append(j.report.NotChecked, unasked)
+		j.note(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not given", Allowed: true})
 	case j.routing.err != nil:
 		j.skip(subjectRoutes, "%v", j.routing.err)
 	default:
+		j.destination = j.relabellingOfDestination()
+		j.alerts = j.possibleAlerts()
+
+		j.judgeTransit()
+		j.judgeMerged()
 		j.judgeRoutes()
 		j.judgeHelpers()
-		j.judgeMutedPages()
+		j.judgeWatchdog()
+		j.judgeMuting(j.judgeMutedPages())
+		j.judgeSilences()
 		j.judgeMissingInhibitions()
 	}
+}
+
+// relabellingOfDestination returns the relabelling that is only for the given Alertmanager, or nil.
+func (j *judgement) relabellingOfDestination() *promql.Relabelling {
+	all := j.settings.value.Alerting.Alertmanagers
+	if given, err := url.Parse(j.alertmanagerURL); err == nil {
+		if listing := filter(all, func(d destination) bool { return d.lists(given.Host) }); len(listing) > 0 {
+			all = listing
+		}
+	}
+
+	if len(all) == 1 {
+		return all[0].Relabelling
+	}
+	if slices.ContainsFunc(all, func(d destination) bool { return d.Relabelling != nil }) {
+		j.skip(subjectAlertLabels, "the alert_relabel_configs of single Alertmanagers are not applied: "+
+			"--alertmanager.url is not the address of exactly one")
+	}
+	return nil
+}
+
+// judgeTransit finds alerts that fire, but do not arrive. It compares only names, as replicas differ in their labels.
+func (j *judgement) judgeTransit() {
+	if j.transit.err != nil {
+		j.skipUnlessOffered(subjectAlertmanagers, "whether alerts arrive", j.transit.err)
+		return
+	}
+	if slices.ContainsFunc(j.report.NotChecked, func(u Unchecked) bool { return u.Subject == subjectAlertLabels }) {
+		return // Relabelling may drop them on purpose.
+	}
+
+	received := map[string]bool{}
+	for _, a := range j.transit.value.received {
+		received[a.Labels["alertname"]] = true
+	}
+	for _, a := range j.transit.value.firing {
+		if sent, dropped := j.send(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
+			j.find(Finding{
+				Code: codeAlertsNotArriving, Severity: cluster.Critical,
+				Text:   "These alerts fire in Prometheus, but this Alertmanager does not have them.",
+				Advice: "Check that `alerting.alertmanagers` leads to it. The log of Prometheus has the errors of sending.",
+			}, foreign(a.Labels["alertname"]))
+		}
+	}
+}
+
+// judgeMerged finds the clusters whose pages differ only in labels that they lose.
+func (j *judgement) judgeMerged() {
+	owners := map[string]string{}
+	for _, a := range filter(j.sent((*rule).pages), func(a possibleAlert) bool { return a.named }) {
+		key := a.labels.String()
+		if owner, known := owners[key]; known && owner != a.cluster {
+			j.find(Finding{
+				Code: codeAlertsAlike, Severity: cluster.Critical,
+				Text:   "The alerts of these clusters arrive with the same labels, so one hides or resolves the other.",
+				Advice: fmt.Sprintf("Keep `alert_relabel_configs` and the labels of the rules from changing %s.", some(j.site.Identity())),
+			}, owner, a.cluster)
+		}
+		owners[key] = a.cluster
+	}
+}
+
+// way has the alerts of one severity that end at the same receivers, at the same times.
+type way struct {
+	ends   []route
+	alerts []possibleAlert
 }
 
 func (j *judgement) judgeRoutes() {
 	if len(j.clusters) == 0 {
 		j.skip(subjectRoutes, "no cluster is known whose labels an alert could have")
 	}
-	for _, a := range j.settings.value.Alerting.Alertmanagers {
-		if len(a.Relabelling) > 0 {
-			j.skip(subjectAlertLabels, "the alert_relabel_configs of a single Alertmanager are not applied")
-		}
-	}
 
-	routes := map[string]Route{}
-	for _, c := range j.clusters {
-		for _, r := range filter(c.set.writers[alerts], (*rule).pages) {
-			alert, sent := j.settings.value.Alerting.Relabelling.Apply(j.alertLabels(c.set, r, c.labelsOf(c.witnesses[0])))
-			receivers := []Receiver{}
-			if sent {
-				receivers = j.routing.value.receivers(alert)
+	for _, severity := range severities {
+		ways := map[string]way{}
+		for _, a := range j.alerts {
+			if a.rule.severity() != severity || a.cluster == "" {
+				continue
 			}
 
-			route, known := routes[describe(receivers)]
-			if !known {
-				route = Route{Receivers: receivers, Example: alert}
+			ends := j.endsOf(a)
+			var key []byte
+			for _, end := range ends {
+				key = fmt.Appendf(key, "%q%q%q", end.Receiver, end.Muted, end.Active)
 			}
-			route.Alerts, route.Clusters = append(route.Alerts, r.Alert), append(route.Clusters, c.identity.String())
-			routes[describe(receivers)] = route
+			ways[string(key)] = way{ends: ends, alerts: append(ways[string(key)].alerts, a)}
 		}
-	}
 
-	for _, route := range sortedValues(routes) {
-		route.Alerts, route.Clusters = unique(route.Alerts), unique(route.Clusters)
-		j.report.Routes = append(j.report.Routes, route)
-		if !slices.ContainsFunc(route.Receivers, hasChannel) {
-			j.find(Finding{
-				Code: "alerts_reach_nobody", Severity: cluster.Critical,
-				Text:   fmt.Sprintf("Critical alerts reach %s: %s.", describe(route.Receivers), some(route.Alerts)),
-				Advice: fmt.Sprintf("Get labels such as %s to a receiver with a channel.", labels(route.Example)),
-			}, route.Clusters...)
+		for _, w := range sortedValues(ways) {
+			j.judgeWay(severity, w)
 		}
 	}
 }
 
-func hasChannel(r Receiver) bool { return len(r.Channels) > 0 }
+func (j *judgement) endsOf(a possibleAlert) []route {
+	if a.dropped {
+		return nil
+	}
+	return j.routing.value.Route.ends(a.labels, "")
+}
+
+func (j *judgement) judgeWay(severity cluster.Severity, w way) {
+	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.ends), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
+	for _, a := range w.alerts {
+		r.Clusters = append(r.Clusters, a.cluster)
+	}
+	r.Clusters = unique(r.Clusters)
+
+	if severity == cluster.Critical {
+		j.report.Routes = append(j.report.Routes, r)
+	} else {
+		j.report.OtherRoutes = append(j.report.OtherRoutes, r)
+	}
+
+	when, err := j.routing.value.coverage(w.ends, j.now)
+	if err != nil {
+		j.skip(subjectRoutes, "%v", err)
+	}
+
+	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
+	switch {
+	case when == never:
+		j.find(Finding{
+			Code: codeAlertsReachNobody, Severity: severity,
+			Text:   fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),
+			Advice: fmt.Sprintf("Get labels such as %s to a receiver with a channel, on a route that is not muted.", labels(r.Example)),
+		}, r.Clusters...)
+		return
+	case when == atTimes && severity == cluster.Critical: // Others can wait until the morning.
+		j.find(Finding{
+			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("At some times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
+			Advice: "Remove `mute_time_intervals` and `active_time_intervals` from their route, or add a route for the other times.",
+		}, r.Clusters...)
+	}
+	j.delivered = append(j.delivered, w.alerts...)
+}
 
 // judgeHelpers finds the loaded alerts of severity none that become messages.
 func (j *judgement) judgeHelpers() {
-	for _, a := range j.possibleAlerts(func(r *rule) bool { return r.isHelper() && len(j.copies[r]) > 0 }) {
-		receivers := filter(j.routing.value.receivers(a.labels), hasChannel)
-		if len(receivers) == 0 || a.rule.Alert == rules.WatchdogAlert && j.routing.value.singlesOut(a.labels) {
+	routes := j.routing.value
+	for _, a := range j.sent((*rule).isHelper) {
+		ends := filter(j.endsOf(a), routes.notifies)
+		if a.rule.Alert == rules.WatchdogAlert {
+			ends = filter(ends, func(end route) bool { return !routes.isHeartbeat(end, a.labels) })
+		}
+		if len(ends) == 0 {
 			continue
 		}
 
 		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
-			"If you use " + rules.WatchdogAlert + ", give it a route of its own."
+			"If you use " + rules.WatchdogAlert + ", give it a route of its own, and discard it in the routes that follow a `continue`."
 		j.find(Finding{
-			Code: "helper_alerts_sent", Severity: cluster.Warning, Advice: advice,
-			Text: fmt.Sprintf("Alerts of severity none, which are not meant for people, reach %s.", describe(receivers)),
+			Code: codeHelperAlertsSent, Severity: cluster.Warning, Advice: advice,
+			Text: fmt.Sprintf("Alerts of severity none, which are not meant for people, reach %s.", describe(routes.receivers(ends))),
 		}, a.rule.Alert)
 	}
 }
 
-// labelsOf returns the labels of one of the cluster's series, as the rules see them.
-func (c *scraped) labelsOf(witness sample) labels {
-	series := witness.Labels.without(nameLabel)
-	maps.Copy(series, c.identity)
-	return series
-}
-
-type ruleLabel struct {
-	rule *rule
-	name string
-}
-
-// keeps caches [ruleSet.keeps], which walks many queries and has the same result for every target.
-func (j *judgement) keeps(set *setFacts, r *rule, name string) bool {
-	key := ruleLabel{rule: r, name: name}
-	if _, known := j.kept[key]; !known {
-		j.kept[key] = set.keeps(r, name)
-	}
-	return j.kept[key]
-}
-
-// alertLabels returns the labels that an alert on a series has before relabelling. Those of its rule
-// override those of the series, and both override the external ones.
-func (j *judgement) alertLabels(set *setFacts, r *rule, series labels) labels {
-	alert := labels{}
-	maps.Copy(alert, j.settings.value.Global.ExternalLabels)
-
-	for name, value := range series {
-		if j.keeps(set, r, name) {
-			alert[name] = value
-		}
+// judgeWatchdog finds a dead man's switch that has a receiver, but does not always get there.
+func (j *judgement) judgeWatchdog() {
+	routes := j.routing.value
+	if !j.watchdog && !routes.awaitsWatchdog(*routes.Route) {
+		return
 	}
 
-	for name, value := range j.ruleLabels(r, series) {
-		if strings.Contains(value, "{{") {
-			j.skip(subjectAlertLabels, "the template in the rules' label %s is not applied", name)
-			continue
-		}
-		alert[name] = value
+	// One is enough: of several releases of the chart, only some may have a receiver for it.
+	var ends []route
+	all := filter(j.alerts, func(a possibleAlert) bool { return a.rule.Alert == rules.WatchdogAlert })
+	for _, a := range all {
+		ends = append(ends, j.endsOf(a)...)
 	}
-	alert["alertname"] = r.Alert
-	return alert
-}
 
-// ruleLabels returns the labels of a rule as it is loaded. Thanos lists it once for each server, with
-// the external labels of that one, so the copy counts that has the most in common with the series.
-func (j *judgement) ruleLabels(r *rule, series labels) labels {
-	best, most := labels(r.Labels), -1
-	for _, c := range j.copies[r] {
-		shared := filter(slices.Collect(maps.Keys(c.Labels)), func(name string) bool { return c.Labels[name] == series[name] })
-		if len(shared) > most {
-			best, most = c.Labels, len(shared)
-		}
+	switch when, err := routes.coverage(ends, j.now); {
+	case err != nil:
+		j.skip(subjectRoutes, "%v", err)
+	case len(all) > 0 && when != always:
+		j.find(Finding{
+			Code: codeWatchdogLost, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("%s has a receiver, but goes to %s.", rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
+			Advice: fmt.Sprintf("Give %s a route without time intervals, before those that discard it.", all[0].labels),
+		})
 	}
-	return best
 }

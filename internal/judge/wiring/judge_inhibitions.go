@@ -11,70 +11,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// faultLabels are those whose values are known only when an alert fires.
-var faultLabels = []string{"alarm", "file", "member", "op", "peer", "storage", "subject", "via"}
-
-// possibleAlert is an alert as Alertmanager may receive it.
-type possibleAlert struct {
-	rule   *rule
-	labels labels
-	// open has the labels that can have any value.
-	open []string
-}
-
-func (a possibleAlert) canMatch(all matchers) bool {
-	return !slices.ContainsFunc(all, func(m *match.Matcher) bool {
-		return !slices.Contains(a.open, m.Name) && !m.Matches(a.labels[m.Name])
-	})
-}
-
-func (a possibleAlert) mustMatch(all matchers) bool {
-	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.open, m.Name) })
-}
-
 // beside returns the alert of another rule about the same thing.
 func (a possibleAlert) beside(r *rule) possibleAlert {
 	other := possibleAlert{rule: r, labels: maps.Clone(a.labels), open: faultLabels}
 	maps.Copy(other.labels, r.fixed)
-	if r.Labels["kind"] == "" { // It stands for another alert, and takes these from that one.
+	if r.standsForOthers() {
 		other.open = append([]string{"kind", "fault_severity"}, faultLabels...)
 	}
 	return other
 }
 
-// possibleAlerts returns what the chosen alerting rules can send about each target.
-func (j *judgement) possibleAlerts(chosen func(*rule) bool) (all []possibleAlert) {
-	for _, set := range j.sets {
-		var series []labels
-		for _, c := range filter(j.clusters, func(c *scraped) bool { return c.set == set }) {
-			for _, witness := range c.witnesses {
-				series = append(series, c.labelsOf(witness))
-			}
-		}
-		if len(series) == 0 && (len(j.clusters) == 0 || slices.ContainsFunc(j.rules.value, set.owns)) {
-			series = []labels{{}}
-		}
-
-		for _, r := range filter(set.writers[alerts], chosen) {
-			distinct := map[string]labels{}
-			for _, one := range series {
-				alert := j.alertLabels(set, r, one)
-				distinct[alert.String()] = alert
-			}
-			for _, alert := range distinct {
-				if relabelled, sent := j.settings.value.Alerting.Relabelling.Apply(alert); sent {
-					open := filter(faultLabels, func(name string) bool { return r.Labels[name] == "" && j.keeps(set, r, name) })
-					all = append(all, possibleAlert{rule: r, labels: relabelled, open: open})
-				}
-			}
-		}
-	}
-	return all
-}
-
-// judgeMutedPages finds the inhibition rules that can mute a critical alert.
-func (j *judgement) judgeMutedPages() {
-	pages := j.possibleAlerts((*rule).pages)
+// judgeMutedPages finds the inhibition rules that can mute a critical alert, and returns their positions.
+func (j *judgement) judgeMutedPages() (found []int) {
+	pages := j.sent((*rule).pages)
 	var items []string
 	for n, i := range j.routing.value.Inhibitions {
 		var muted []string
@@ -84,20 +33,27 @@ func (j *judgement) judgeMutedPages() {
 			}
 		}
 		if len(muted) > 0 {
-			items = append(items, fmt.Sprintf("rule %2d, for %s: %s", n+1, some(unique(muted)), foreign(i.String())))
+			items = append(items, i.item(n, unique(muted)))
+			found = append(found, n)
 		}
 	}
 
 	if len(items) > 0 {
 		j.find(Finding{
-			Code: "inhibitions_mute_pages", Severity: cluster.Critical,
+			Code: codeInhibitionsMutePages, Severity: cluster.Critical,
 			Text: display.Count(len(items), "inhibition rule") + " can mute critical alerts. " +
 				"A silenced alert still mutes, so an outage may page nobody.",
 			Advice: "Delete all `inhibit_rules` of etcd-monitor 1.1.0 or earlier, or replace them with those of " +
 				"`etcd-monitor render alertmanager`; with the chart's receivers, upgrade the chart. " +
-				"To a rule of your own, add the target matcher `origin !~ \"exporter|native|apiserver\"`.",
+				"To a rule of your own, " + exemptAdvice + ".",
 		}, items...)
 	}
+	return found
+}
+
+// item describes the rule at a position, counted from 0, for a finding.
+func (i inhibition) item(position int, muted []string) string {
+	return fmt.Sprintf("rule %2d, for %s: %s", position+1, some(muted), foreign(i.String()))
 }
 
 func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
@@ -142,7 +98,7 @@ func (j *judgement) judgeMissingInhibitions() {
 	}
 
 	f := Finding{
-		Code: "inhibitions_missing", Severity: Info,
+		Code: codeInhibitionsMissing, Severity: Info,
 		Text: fmt.Sprintf("Alertmanager lacks %d of our %d inhibition rules, which are optional.", len(missing), len(j.inhibitions)),
 		Advice: "For fewer warnings, copy `inhibit_rules` from the output of `etcd-monitor render alertmanager`, " +
 			"rendered with your configuration.",

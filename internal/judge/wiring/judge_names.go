@@ -23,7 +23,7 @@ func (j *judgement) judgeLabels() {
 	for _, c := range j.clusters {
 		if name := c.identity[label]; external[label] != "" && name != "" && name != external[label] {
 			j.find(Finding{
-				Code: "external_label_hidden", Severity: cluster.Warning,
+				Code: codeExternalLabelHidden, Severity: cluster.Warning,
 				Text: fmt.Sprintf("Our label %s hides the external label %s, so these alerts do not name the site.",
 					label, external.only(label)),
 				Advice: "Set `prometheus.cluster_label` to another name, such as etcd_cluster, and render the files again.",
@@ -38,7 +38,7 @@ func (j *judgement) judgeLabels() {
 		found := slices.ContainsFunc(j.clusters, func(c *scraped) bool { return c.hasLabel(kept) })
 		if !found && len(j.clusters) > 0 && external[kept] == "" {
 			j.find(Finding{
-				Code: "kept_label_missing", Severity: cluster.Warning, Text: "No series has these labels of `prometheus.keep_labels`.",
+				Code: codeKeptLabelMissing, Severity: cluster.Warning, Text: "No series has these labels of `prometheus.keep_labels`.",
 				Advice: "Add them to the targets, or to the `labels` of the clusters.",
 			}, kept)
 		}
@@ -48,7 +48,7 @@ func (j *judgement) judgeLabels() {
 func (j *judgement) judgeExporterLabels(c *scraped) {
 	if !c.hasLabel(j.site.Label()) {
 		j.find(Finding{
-			Code: "cluster_label_missing", Severity: cluster.Warning,
+			Code: codeClusterLabelMissing, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("The exporter's series lack the label %s, so its clusters have no name.", j.site.Label()),
 			Advice: "Give the exporter, the rules and this command the same `prometheus.cluster_label`.",
 		}, c.witnesses[0].Labels.address())
@@ -58,7 +58,7 @@ func (j *judgement) judgeExporterLabels(c *scraped) {
 		for _, w := range c.witnesses {
 			if ours := w.Labels["exported_"+label]; ours != "" && ours != w.Labels[label] {
 				j.find(Finding{
-					Code: "label_replaced", Severity: cluster.Warning,
+					Code: codeLabelReplaced, Severity: cluster.Warning,
 					Text:   fmt.Sprintf("A label of the target replaces the exporter's label %s.", label),
 					Advice: "Set `honor_labels: true` in the job, or give one of the two labels another name.",
 				}, fmt.Sprintf("%q became %q in the job %q", ours, w.Labels[label], w.Labels["job"]))
@@ -88,7 +88,7 @@ func (j *judgement) judgeNames() {
 			first := slices.IndexFunc(sharing[:i], c.sharesMember)
 			if first >= 0 && sharing[first].identity.String() != c.identity.String() {
 				j.find(Finding{
-					Code: "names_differ", Severity: cluster.Warning,
+					Code: codeNamesDiffer, Severity: cluster.Warning,
 					Text: "The same members appear under two names, so neither alert mutes the other, and one fault is two messages.",
 					Advice: fmt.Sprintf("Give both sources the same value of %s, or leave one out with `prometheus.etcd_selector`.",
 						strings.Join(j.site.Identity(), " and ")),
@@ -100,7 +100,7 @@ func (j *judgement) judgeNames() {
 	for _, namesakes := range sortedValues(byName) {
 		if why := whySeveral(namesakes); why != "" {
 			j.find(Finding{
-				Code: "names_alike", Severity: cluster.Critical,
+				Code: codeNamesAlike, Severity: cluster.Critical,
 				Text: "Several clusters have one name, so a healthy one can hide the fault of another.",
 				Advice: fmt.Sprintf("Give each its own %s, or add the label that tells them apart to `prometheus.keep_labels`. "+
 					"If they should be one cluster, run `etcd-monitor diagnose`.", j.site.Label()),

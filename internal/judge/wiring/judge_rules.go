@@ -32,7 +32,7 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 	for _, set := range j.sets {
 		switch loaded := filter(j.rules.value, set.owns); {
 		case len(loaded) > 0:
-			j.compareRules(set.ruleSet, loaded)
+			j.compareRules(set, j.unscoped(loaded))
 			used = append(used, set)
 		case len(set.recorded) > 0:
 			j.skip(subjectRules, "this server has recorded series, but lists no rule for them: check the one that evaluates the rules")
@@ -50,7 +50,7 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 	}
 	for _, set := range idle {
 		j.find(Finding{
-			Code: "set_unused", Severity: Info, Advice: "If you want its alerts: " + renderAdvice(set.name),
+			Code: codeSetUnused, Severity: Info, Advice: "If you want its alerts: " + renderAdvice(set.name),
 			Text: fmt.Sprintf("The rule set %s is not in use, although its series are scraped.", set.name),
 		})
 	}
@@ -58,14 +58,17 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 }
 
 func (j *judgement) judgeNoRules() {
+	const none = "None of our rules is loaded, so no alert can fire."
 	switch {
 	case j.rules.err != nil:
 	case len(j.rules.value) == 0 && j.settings.err != nil:
 		// VictoriaMetrics without -vmalert.proxyURL returns an empty list, whatever vmalert has loaded.
 		j.skip(subjectRules, "this server lists no rules at all: check the one that evaluates them")
+	case j.prometheus.reloadFailed.value:
+		j.find(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Repair the failed reload first."})
 	default:
 		j.find(Finding{
-			Code: "no_rules", Severity: cluster.Critical, Text: "None of our rules is loaded, so no alert can fire.",
+			Code: codeNoRules, Severity: cluster.Critical, Text: none,
 			Advice: "Add the output of `etcd-monitor render rules` to `rule_files`. " +
 				"A PrometheusRule needs the labels of the `ruleSelector` of its Prometheus.",
 		})
@@ -104,7 +107,7 @@ func (r *rule) likeness(l loadedRule) likeness {
 		return sameName
 	}
 
-	theirs, err := promql.Normalize(l.Query)
+	theirs, err := r.normalize(l.Query)
 	keep := cmp.Or(l.KeepFiringFor, l.VMKeepFiringFor)
 	waits := l.Duration == time.Duration(r.For).Seconds() && (keep == nil || *keep == time.Duration(r.KeepFiringFor).Seconds())
 	switch {
@@ -116,6 +119,14 @@ func (r *rule) likeness(l loadedRule) likeness {
 		return sameShape
 	}
 	return sameLabels
+}
+
+// normalize spares the parser if a server lists the query as the rule's file has it.
+func (r *rule) normalize(query string) (promql.Normal, error) {
+	if query == r.Expr {
+		return r.normal, nil
+	}
+	return promql.Normalize(query)
 }
 
 // copyOf is a loaded rule, with its likeness to the rule of ours that it stands for.
@@ -166,13 +177,14 @@ func (j *judgement) expected(set *ruleSet) []*rule {
 	return filter(set.rules, func(r *rule) bool { return !r.isHelper() || loaded(r) || r.Alert == rules.WatchdogAlert && j.watchdog })
 }
 
-func (j *judgement) compareRules(set *ruleSet, loaded []loadedRule) {
+func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	copies := set.pair(loaded)
 	maps.Copy(j.copies, copies)
-	expected := j.expected(set)
+	expected := j.expected(set.ruleSet)
 	count := RuleCount{Set: set.name, Expected: len(expected)}
 	var missing []string
 	pages, broken := false, map[*rule]bool{}
+	scoped := slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.scope != nil })
 
 	for _, r := range expected {
 		broken[r] = !slices.ContainsFunc(copies[r], func(c copyOf) bool { return !c.fails() })
@@ -183,12 +195,15 @@ func (j *judgement) compareRules(set *ruleSet, loaded []loadedRule) {
 			count.Current++
 		}
 		j.judgeCopies(set.name, r, copies[r])
+		if r.Alert != "" || !scoped { // Records do not name their release.
+			j.judgeDuplicates(set, copies[r])
+		}
 	}
 	j.report.Rules = append(j.report.Rules, count)
 
 	if len(missing) > 0 {
 		j.find(Finding{
-			Code: "rules_missing", Severity: criticalIf(pages), Advice: renderAdvice(set.name),
+			Code: codeRulesMissing, Severity: criticalIf(pages), Advice: renderAdvice(set.name),
 			Text: fmt.Sprintf("Rules of the set %s are missing.", set.name),
 		}, missing...)
 	}
@@ -200,14 +215,13 @@ func (j *judgement) compareRules(set *ruleSet, loaded []loadedRule) {
 
 func (l loadedRule) fails() bool { return l.Health == "err" || l.LastError != "" }
 
-// judgeCopies finds a rule that fails, or is loaded twice.
+// judgeCopies finds a rule that fails, or lacks its quota.
 func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
-	files := map[string][]string{}
 	for _, c := range copies {
 		switch {
 		case c.fails():
 			j.find(Finding{
-				Code: "rules_failing", Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Rules of the set %s fail.", set),
+				Code: codeRulesFailing, Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Rules of the set %s fail.", set),
 				Advice: "If the error is about duplicate series, scrape each target once, or keep the label that tells them apart.",
 			}, r.title()+": "+foreign(c.LastError))
 		case c.Health != "ok":
@@ -215,23 +229,9 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 		}
 		if r.isQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
 			j.find(Finding{
-				Code: "no_quota", Severity: cluster.Warning, Advice: renderAdvice(set),
+				Code: codeNoQuota, Severity: cluster.Warning, Advice: renderAdvice(set),
 				Text: "The rules have no quota, so the alerts on the size of the database cannot fire.",
 			})
-		}
-
-		// Thanos lists the rules of all its servers, which differ in their external labels.
-		if server := c.Labels.without("namespace").String(); c.likeness == same {
-			files[server] = append(files[server], foreign(c.file))
-		}
-	}
-
-	for _, list := range files {
-		if len(list) > 1 {
-			j.find(Finding{
-				Code: "rules_duplicated", Severity: cluster.Warning, Advice: "Load them from only one of these files.",
-				Text: fmt.Sprintf("Rules of the set %s are loaded more than once.", set),
-			}, list...)
 		}
 	}
 }
@@ -253,12 +253,12 @@ func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (oth
 	switch {
 	case otherVersion:
 		j.find(Finding{
-			Code: "rules_outdated", Severity: cluster.Warning, Advice: renderAdvice(set),
+			Code: codeRulesOutdated, Severity: cluster.Warning, Advice: renderAdvice(set),
 			Text: fmt.Sprintf("Rules of the set %s are outdated or edited.", set),
 		}, items...)
 	case len(items) > 0:
 		j.find(Finding{
-			Code: "rules_other_settings", Severity: cluster.Warning,
+			Code: codeRulesOtherSettings, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("Rules of the set %s look rendered for other settings in the section `prometheus`, or edited.", set),
 			Advice: "Give this command the --config.file with which they were rendered. Otherwise: " + renderAdvice(set),
 		}, items...)

@@ -28,7 +28,7 @@ func (j *judgement) judgeSeries(set *setFacts) {
 			advice += " The targets must match " + j.site.Selector + "."
 		}
 		j.find(Finding{
-			Code: "no_series", Severity: cluster.Critical, Advice: advice,
+			Code: codeNoSeries, Severity: cluster.Critical, Advice: advice,
 			Text: fmt.Sprintf("The rule set %s sees no cluster, because the server has none of these series.", set.name),
 		}, witnesses[set.name]...)
 	}
@@ -95,6 +95,10 @@ func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
 
 // disarmed returns, by title, the alerts of which no rule can have a result.
 func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[string]Disarmed {
+	if len(absent) == 0 && !slices.ContainsFunc(s.rules, func(r *rule) bool { return broken[r] }) {
+		return nil
+	}
+
 	supplies, all := map[string]promql.Supply{}, map[string]Disarmed{}
 	for _, r := range s.writers[alerts] {
 		supply := s.supply(r, absent, broken)
@@ -112,7 +116,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	reached := filter(c.witnesses, func(s sample) bool { return s.Labels[nameLabel] == clusterUp })
 	if len(reached) > 0 && !slices.ContainsFunc(reached, func(s sample) bool { return s.Value != 0 }) {
 		j.find(Finding{
-			Code: "cluster_unreachable", Severity: cluster.Critical,
+			Code: codeClusterUnreachable, Severity: cluster.Critical,
 			Text:   "etcd-monitor does not reach these clusters, so most of their alerts lack their series.",
 			Advice: "Run `etcd-monitor diagnose` with the exporter's configuration.",
 		}, c.String())
@@ -128,7 +132,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 		return
 	}
 
-	f := Finding{Code: "series_missing", Severity: criticalIf(pages), Advice: filterAdvice}
+	f := Finding{Code: codeSeriesMissing, Severity: criticalIf(pages), Advice: filterAdvice}
 	var effects []string
 	if len(disarmed) > 0 {
 		effects = append(effects, display.Count(len(disarmed), "alert")+" cannot fire")
@@ -157,7 +161,7 @@ func (j *judgement) findUneven(c *scraped) {
 		})
 		if len(lacks) > 0 {
 			j.find(Finding{
-				Code: "series_uneven", Severity: cluster.Warning, Advice: filterAdvice,
+				Code: codeSeriesUneven, Severity: cluster.Warning, Advice: filterAdvice,
 				Text: fmt.Sprintf("Alerts do not cover some members, which lack %s.", some(lacks)),
 			}, address+" of "+c.String())
 		}

@@ -92,7 +92,7 @@ func (j *judgement) explain(t *Target, listed target, severity cluster.Severity)
 	}
 
 	t.Reason = c.reason
-	j.find(Finding{Code: "target_down", Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
+	j.find(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
 }
 
 // judgeEmptyTargets finds the targets from which so little arrives that no cluster is seen.
@@ -113,7 +113,7 @@ func (j *judgement) judgeEmptyTargets() {
 			continue
 		}
 		f := Finding{
-			Code: "target_empty", Severity: cluster.Warning, Text: "Targets are up, but their series show no etcd cluster.",
+			Code: codeTargetEmpty, Severity: cluster.Warning, Text: "Targets are up, but their series show no etcd cluster.",
 			Advice: "If they are etcd or etcd-monitor, check their port, and the filters on metrics.",
 		}
 		if !ours[address] {

@@ -21,16 +21,27 @@ const ofExporter, ofNative, ofAPIServer = 0, 1, 2
 
 const discardingHelpers = "{receiver: pager, routes: [{receiver: nobody, matchers: [severity=none]}]}"
 
-var bundledFacts = sync.OnceValues(func() (*facts, error) { return newFacts(promql.Site{}) })
+// parsedRules has a function for each site that reads its rules once, which takes seconds with the race detector.
+var parsedRules sync.Map
 
-// healthyFacts returns the cluster prod, with the exporter's and the native rules, and all their inputs.
-func healthyFacts(t testing.TB) *facts {
-	bundled, err := bundledFacts()
+// emptyFacts returns the same as newFacts.
+func emptyFacts(t testing.TB, site promql.Site) *facts {
+	once, _ := parsedRules.LoadOrStore(fmt.Sprint(site), sync.OnceValues(func() (*facts, error) { return newFacts(site) }))
+	bundled, err := once.(func() (*facts, error))()
 	etcdtest.OK(t, err)
-	f := &facts{inhibitions: bundled.inhibitions}
+
+	f := &facts{site: site, inhibitions: bundled.inhibitions}
 	for _, set := range bundled.sets {
 		f.sets = append(f.sets, &setFacts{ruleSet: set.ruleSet, present: map[string][]sample{}})
 	}
+	return f
+}
+
+// healthyFacts returns the cluster prod, with the exporter's and the native rules, and all their inputs.
+func healthyFacts(t testing.TB) *facts {
+	f := emptyFacts(t, promql.Site{})
+	f.now = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
+	f.prometheus.version.value, f.alertmanager.version.value = "2.42.0+ds", "0.25.0"
 
 	for _, set := range []int{ofExporter, ofNative} {
 		f.load(set, nil)
@@ -65,7 +76,8 @@ func (f *facts) scrape(set int, own labels, id string, started number) {
 			s.present[input] = append(s.present[input], sample{at, 1})
 		}
 		up := &f.up.value
-		up.seen, up.ofJobs = append(up.seen, sample{at, 1}), append(up.ofJobs, sample{at, 1})
+		up.seen, up.ofJobs = append(up.seen, sample{at, 1}), append(up.ofJobs, sample{with(at, labels{nameLabel: "up"}), 1})
+		f.targets.value = append(f.targets.value, target{Labels: at, ScrapeInterval: "2m", ScrapeTimeout: "8s"})
 	}
 }
 
@@ -90,19 +102,13 @@ func (f *facts) addTarget(job, instance string, up number) {
 	f.up.value.ofJobs = append(f.up.value.ofJobs, sample{labels{"cluster": "prod", "job": job, "instance": instance}, up})
 }
 
-func with(a, b labels) labels {
-	both := a.without()
-	maps.Copy(both, b)
-	return both
-}
-
 // codes returns the codes of the problems, and with a question mark what is not checked.
 func codes(r Report) string {
 	var all []string
 	for _, f := range filter(r.Findings, func(f Finding) bool { return f.Severity != Info }) {
-		all = append(all, f.Code)
+		all = append(all, string(f.Code))
 	}
-	for _, u := range r.NotChecked {
+	for _, u := range filter(r.NotChecked, func(u Unchecked) bool { return !u.Allowed }) {
 		all = append(all, u.Subject+"?")
 	}
 	return strings.Join(unique(all), " ")
@@ -120,8 +126,11 @@ func judgeAll(t *testing.T, cases []judgeCase) {
 		f := healthyFacts(t)
 		c.change(f)
 		r := judge(f, nil)
-		if codes(r) != c.codes || !strings.Contains(r.Text(), c.says) || (r.Health == cluster.Healthy) != (c.codes == "") {
-			t.Errorf("%s: %q, want %q and %q in\n%s", c.name, codes(r), c.codes, c.says, r.Text())
+		if codes(r) != c.codes || !strings.Contains(r.inFull(), c.says) || (r.Health == cluster.Healthy) != (c.codes == "") {
+			t.Errorf("%s: %q, want %q and %q in\n%s", c.name, codes(r), c.codes, c.says, r.inFull())
+		}
+		if r.Health == cluster.Healthy && rows(r.Text()) > screenRows {
+			t.Errorf("%s: more than a screen:\n%s", c.name, r.Text())
 		}
 		if text, err := json.Marshal(r); err != nil || strings.Contains(string(text), ":null") {
 			t.Errorf("%s: %v in %s", c.name, err, text)
@@ -304,6 +313,7 @@ func TestJudgeNames(t *testing.T) {
 		},
 		{name: "another kept label", codes: "names_differ", change: func(f *facts) {
 			f.site.Keep = []string{"site"}
+			f.routing = nil // The rules are not rendered for that label.
 			f.scrape(ofNative, prod, "a", 100)
 		}},
 		{name: "a clone with its own name", change: func(f *facts) { f.scrape(ofNative, other, "a", 200) }},
@@ -357,7 +367,7 @@ func TestJudgeDelivery(t *testing.T) {
 		}},
 		{
 			name: "relabelled for one", codes: "alert-labels?",
-			change: func(f *facts) { f.alerting("{alertmanagers: [{alert_relabel_configs: [{}]}]}") },
+			change: func(f *facts) { f.alerting("{alertmanagers: [{}, {alert_relabel_configs: [{action: drop}]}]}") },
 		},
 		{name: "no Alertmanager", codes: "no_alertmanager", change: func(f *facts) { f.alertmanagers.value = nil }},
 		{name: "invalid routes", codes: "routes?", change: func(f *facts) { f.route("{match_re: {a: (}}") }},
@@ -372,7 +382,7 @@ func TestFleetFitsOnAScreen(t *testing.T) {
 	}
 	f.drop(ofNative, "process_max_fds")
 	r := judge(f, nil)
-	if text := r.Text(); len(r.Findings[0].Items) != 51 || strings.Count(text, "\n") > 24 || strings.Contains(text, "\x1b") {
+	if text := r.Text(); len(r.Findings[0].Items) != 51 || strings.Count(text, "\n") > 26 || strings.Contains(text, "\x1b") {
 		t.Error(text)
 	}
 }

@@ -37,6 +37,14 @@ func (l labels) without(names ...string) labels {
 	return l.only(filter(slices.Collect(maps.Keys(l)), func(name string) bool { return !slices.Contains(names, name) })...)
 }
 
+// with returns the labels of both. Those of b override those of a.
+func with(a, b labels) labels {
+	both := make(labels, len(a)+len(b))
+	maps.Copy(both, a)
+	maps.Copy(both, b)
+	return both
+}
+
 // address identifies a target within one site.
 func (l labels) address() string { return l.only("job", "instance").String() }
 

@@ -49,17 +49,18 @@ func listening(t *testing.T, program string, args ...string) string {
 	return address
 }
 
-func startPrometheus(t *testing.T, configuration string) Server {
+func startPrometheus(t *testing.T, configuration string, flags ...string) Server {
 	return Server{URL: "http://" + listening(t, buildtest.Tool(t, "prometheus"),
-		"--config.file="+tempFile(t, configuration), "--storage.tsdb.path="+t.TempDir())}
+		append(flags, "--config.file="+tempFile(t, configuration), "--storage.tsdb.path="+t.TempDir())...)}
 }
 
 // awaitReport repeats the check until wrong returns "".
 func awaitReport(t *testing.T, o Options, wrong func(Report) string) Report {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; {
-		time.Sleep(3 * time.Second)
-		r, err := Check(t.Context(), o)
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(3 * time.Second) {
+		f := emptyFacts(t, o.Site)
+		err := f.collect(t.Context(), o)
+		r := judge(f, nil)
 		if err == nil && wrong(r) == "" {
 			return r
 		}
@@ -106,7 +107,7 @@ func testWired(t *testing.T, exporter, members string) {
 	var routes map[string]any
 	etcdtest.OK(t, parseYAML(string(delivery.Config), &routes))
 	etcdtest.OK(t, parseYAML(`
-route: {receiver: nobody, routes: [{receiver: pager, matchers: [site=eu, severity=critical, relabelled=yes]}]}
+route: {receiver: nobody, routes: [{receiver: pager, matchers: [site=eu, severity=~critical|warning, relabelled=yes]}]}
 receivers: [{name: nobody}, {name: pager, webhook_configs: [{url: "`+sink.URL+`"}]}]`, &routes))
 	alertmanager := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), yamlFile(t, routes))
 
@@ -129,6 +130,9 @@ scrape_configs:
 		return wantCodes("")(r)
 	})
 	t.Log(r.Text())
+	if rows(r.Text()) > screenRows || len(r.NotChecked) > 0 {
+		t.Errorf("%d rows, and not checked: %v", rows(r.Text()), r.NotChecked)
+	}
 	if r.Health != cluster.Healthy || len(r.Routes) != 1 || describe(r.Routes[0].Receivers) != `"pager" (webhook)` ||
 		r.Routes[0].Example["team"] != "db" {
 		t.Errorf("%s, with the routes %+v", r.Health, r.Routes)
@@ -285,14 +289,16 @@ func TestRoutesAsAlertmanager(t *testing.T) {
 
 	c, err := Server{URL: alertmanager.URL}.client()
 	etcdtest.OK(t, err)
-	routes, err := c.routing(t.Context())
+	var status alertmanagerStatus
+	etcdtest.OK(t, c.apiV2(t.Context(), "status", nil, &status))
+	routes, err := parseRouting(status.Config.Original)
 	etcdtest.OK(t, err)
 	routed := alertmanager.Alerts()
 	if len(routed) != len(sent) {
 		t.Fatalf("%d of %d alerts have arrived", len(routed), len(sent))
 	}
 	for _, alert := range routed {
-		got := routes.receivers(alert.Labels)
+		got := routes.receivers(routes.Route.ends(alert.Labels, ""))
 		if !slices.EqualFunc(got, alert.Receivers, func(a Receiver, b struct{ Name string }) bool { return a.Name == b.Name }) {
 			t.Errorf("%v: %v, but Alertmanager has %v", alert.Labels, got, alert.Receivers)
 		}

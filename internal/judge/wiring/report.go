@@ -13,15 +13,19 @@ type Report struct {
 	Rules         []RuleCount         `json:"rules"` // of the sets that the server lists
 	Clusters      []Cluster           `json:"clusters"`
 	Alertmanagers []string            `json:"alertmanagers"` // those to which Prometheus sends alerts
-	Routes        []Route             `json:"routes"`
+	Routes        []Route             `json:"routes"`        // of critical alerts
+	OtherRoutes   []Route             `json:"other_routes"`  // of warnings and info alerts
 }
 
 // Info is the severity of a finding that does not change the health.
 const Info cluster.Severity = "info"
 
+// severities are those of the alerts for people, the worst first.
+var severities = []cluster.Severity{cluster.Critical, cluster.Warning, Info}
+
 // Finding is one problem, with all targets, rules or clusters that have it.
 type Finding struct {
-	Code     string           `json:"code"`
+	Code     Code             `json:"code"`
 	Severity cluster.Severity `json:"severity"`
 	Text     string           `json:"text"`
 	Items    []string         `json:"items"`
@@ -37,11 +41,13 @@ const (
 	subjectAlertLabels   = "alert-labels"
 	subjectAlertmanagers = "alertmanagers"
 	subjectRoutes        = "routes"
+	subjectServers       = "servers"
 )
 
 // Subjects lists what may remain unchecked.
 var Subjects = []string{
 	subjectTargets, subjectRules, subjectSeries, subjectNames, subjectAlertLabels, subjectAlertmanagers, subjectRoutes,
+	subjectServers,
 }
 
 // Unchecked is something that could not be checked. Unless it is allowed, the health is unknown.
@@ -91,8 +97,9 @@ type Disarmed struct {
 	Needs    []string `json:"needs"`
 }
 
-// Route has the critical alerts that reach the same receivers.
+// Route has the alerts of one severity that reach the same receivers.
 type Route struct {
+	Severity  cluster.Severity  `json:"severity"`
 	Receivers []Receiver        `json:"receivers"` // none if relabelling drops the alerts
 	Alerts    []string          `json:"alerts"`
 	Clusters  []string          `json:"clusters"`

@@ -10,7 +10,12 @@ import (
 
 	"github.com/prometheus/alertmanager/matcher/compat"
 	match "github.com/prometheus/alertmanager/pkg/labels"
+
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
+
+// unheardOf is a value of a label for which no configuration has a matcher, but which passes for the name of one of our alerts.
+const unheardOf = "EtcdUnheardOf"
 
 // routing is what the configuration of Alertmanager says about the way of an alert.
 //
@@ -21,6 +26,8 @@ type routing struct {
 	Route       *route
 	Inhibitions []inhibition `yaml:"inhibit_rules"`
 	Receivers   []map[string]any
+	Times       []namedTimes `yaml:"time_intervals"`
+	MuteTimes   []namedTimes `yaml:"mute_time_intervals"`
 }
 
 type route struct {
@@ -64,29 +71,57 @@ func parseRouting(text string) (routing, error) {
 	return r, nil
 }
 
-// receivers returns where an alert ends up.
-func (r routing) receivers(alert labels) []Receiver {
+func (r route) matchers() matchers {
+	return slices.Concat(r.Matchers, matchers(r.Match), matchers(r.MatchRE))
+}
+
+func (r route) times() []string { return unique(slices.Concat(r.Muted, r.Active)) }
+
+// receivers describes the routes at which an alert ends.
+func (r routing) receivers(ends []route) []Receiver {
 	all := []Receiver{}
-	for _, end := range r.Route.ends(alert, "") {
-		times := unique(slices.Concat(end.Muted, end.Active))
-		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: times})
+	for _, end := range ends {
+		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.times()})
 	}
 	return all
 }
 
-// singlesOut reports whether an alert takes another way than any of ours would, because of what it is.
-func (r routing) singlesOut(alert labels) bool {
+func (r routing) notifies(end route) bool { return len(r.channels(end.Receiver)) > 0 }
+
+// dependsOn reports whether an alert ends at a route only because of the values of these labels.
+func (r routing) dependsOn(end route, alert labels, names ...string) bool {
 	other := alert.without()
-	other["alertname"], other["kind"], other["severity"] = "EtcdOther", "other", "other"
-	return !reflect.DeepEqual(r.Route.ends(alert, ""), r.Route.ends(other, ""))
+	for _, name := range names {
+		other[name] = unheardOf
+	}
+	return !slices.ContainsFunc(r.Route.ends(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
+}
+
+// asksFor reports whether an alert reaches a channel because of the value of a label.
+func (r routing) asksFor(alert labels, name string) bool {
+	return slices.ContainsFunc(r.Route.ends(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
+}
+
+// isHeartbeat reports whether a route is meant for the watchdog: it names it, or takes its severity to a webhook.
+func (r routing) isHeartbeat(end route, watchdog labels) bool {
+	return r.dependsOn(end, watchdog, "alertname", "kind") ||
+		r.dependsOn(end, watchdog, "severity") && slices.Equal(r.channels(end.Receiver), []string{"webhook"})
+}
+
+// awaitsWatchdog reports whether a tree has a route to a channel that is only for our watchdog.
+func (r routing) awaitsWatchdog(tree route) bool {
+	names := func(m *match.Matcher) bool { return m.Type == match.MatchEqual && m.Value == rules.WatchdogAlert }
+	below := func(child route) bool {
+		child.Receiver = cmp.Or(child.Receiver, tree.Receiver)
+		return r.awaitsWatchdog(child)
+	}
+	return slices.ContainsFunc(tree.matchers(), names) && r.notifies(tree) || slices.ContainsFunc(tree.Routes, below)
 }
 
 // ends returns the deepest routes that take an alert, each with the receiver that it has or inherits.
 func (r route) ends(alert labels, inherited string) (ends []route) {
-	for _, m := range slices.Concat(r.Matchers, matchers(r.Match), matchers(r.MatchRE)) {
-		if !m.Matches(alert[m.Name]) {
-			return nil
-		}
+	if !matchAll(r.matchers(), alert) {
+		return nil
 	}
 
 	r.Receiver = cmp.Or(r.Receiver, inherited)
@@ -123,7 +158,7 @@ func (i inhibition) String() string {
 	if len(i.Equal) == 0 {
 		return text
 	}
-	return text + " at equal " + strings.Join(unique(slices.Clone(i.Equal)), ", ")
+	return text + " at equal " + strings.Join(unique(filter(i.Equal, func(name string) bool { return name != releaseLabel })), ", ")
 }
 
 // The three ways in which a route can have matchers.
@@ -132,6 +167,17 @@ type (
 	equalMatchers  matchers
 	regexpMatchers matchers
 )
+
+func matchAll(all matchers, alert labels) bool {
+	return !slices.ContainsFunc(all, func(m *match.Matcher) bool { return !m.Matches(alert[m.Name]) })
+}
+
+// name reports whether the matchers ask for an alert by its name.
+func (m *matchers) name(alert string) bool {
+	return slices.ContainsFunc(*m, func(one *match.Matcher) bool {
+		return one.Name == "alertname" && one.Matches(alert) && !one.Matches("other")
+	})
+}
 
 // text leaves out the matcher that the Prometheus Operator adds to all rules of an AlertmanagerConfig.
 func (m *matchers) text() string {

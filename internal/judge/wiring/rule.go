@@ -6,11 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -29,6 +31,8 @@ type rule struct {
 	normal promql.Normal
 	// fixed has the labels that all series of the rule have, with their name.
 	fixed labels
+	// kept has whether its result can have a label, by the name of that.
+	kept sync.Map
 }
 
 func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
@@ -41,7 +45,12 @@ func (r *rule) title() string {
 	return r.Alert + " (" + r.Labels["severity"] + ")"
 }
 
-func (r *rule) pages() bool { return r.Labels["severity"] == "critical" }
+func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["severity"]) }
+
+func (r *rule) pages() bool { return r.severity() == cluster.Critical }
+
+// standsForOthers reports whether an alert takes its labels kind and fault_severity from another one.
+func (r *rule) standsForOthers() bool { return r.isHelper() && r.Labels["kind"] == "" }
 
 func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
 
@@ -182,6 +191,16 @@ func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool,
 		}
 		return supply
 	})
+}
+
+// canHave caches [ruleSet.keeps], which walks many queries and has the same result for every target.
+func (s *ruleSet) canHave(r *rule, label string) bool {
+	kept, known := r.kept.Load(label)
+	if !known {
+		kept = s.keeps(r, label)
+		r.kept.Store(label, kept)
+	}
+	return kept.(bool)
 }
 
 // keeps reports whether the result of a rule can have a label of the scraped series.

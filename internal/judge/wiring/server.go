@@ -24,8 +24,12 @@ const (
 	maxParameters = 4096
 )
 
-// errNoEndpoint is the error for a part of Prometheus' API that a server does not have.
-var errNoEndpoint = errors.New("the server does not have this endpoint")
+var (
+	// errNoEndpoint is the error for a part of Prometheus' API that a server does not have.
+	errNoEndpoint  = errors.New("the server does not have this endpoint")
+	errDenied      = errors.New("check the login and the tenant")
+	errNotReported = errors.New("not reported by this server")
+)
 
 // Server is a Prometheus or an Alertmanager, with its login.
 type Server struct {
@@ -138,7 +142,7 @@ func (c *client) rejection(status int, body string) error {
 	case status == http.StatusNotFound, status == http.StatusNotImplemented, strings.Contains(body, "unsupported path"):
 		return errNoEndpoint
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("HTTP status %d: check the login and the tenant", status)
+		return fmt.Errorf("HTTP status %d: %w", status, errDenied)
 	}
 	return fmt.Errorf("HTTP status %d: %s", status, c.quote(body))
 }

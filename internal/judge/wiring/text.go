@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -18,6 +19,8 @@ const (
 	maxItems = 5
 	// maxForeign is the maximum length of a server's message, in characters.
 	maxForeign = 400
+	// A healthy report fits into a terminal of this size, above the prompt.
+	screenRows, screenColumns = 23, 80
 )
 
 var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
@@ -56,17 +59,106 @@ func describe(receivers []Receiver) string {
 
 // Text returns the report for people: the answer and what to do, and then the details.
 func (r *Report) Text() string {
+	text := r.inFull()
+	if r.Health != cluster.Healthy || rows(text) <= screenRows {
+		return text
+	}
+
+	for _, width := range []int{2 * screenColumns, screenColumns} {
+		if text = r.inBrief(width); rows(text) <= screenRows {
+			break
+		}
+	}
+	return text
+}
+
+// rows returns the height of a text in a terminal that wraps long lines.
+func rows(text string) (n int) {
+	for line := range strings.Lines(text) {
+		n += 1 + max(0, len([]rune(line))-2)/screenColumns
+	}
+	return n
+}
+
+// inBrief returns a healthy report with a line for each subject, of at most so many characters.
+func (r *Report) inBrief(width int) string {
+	p := page{width: width}
+	p.line(r.headline())
+
+	lines := r.checked()
+	for _, severity := range severities {
+		lines = append(lines, r.reach(severity)...)
+	}
+	p.section("Checked", lines)
+
+	var notes, optional, needs []string
+	for _, f := range r.Findings {
+		notes = append(notes, f.Text)
+	}
+	notes = few(append(notes, r.unchecked("not checked: ")...))
+
+	for _, c := range r.Clusters {
+		for _, d := range c.CannotFire {
+			optional = append(optional, d.Alert)
+			needs = append(needs, d.Needs...)
+		}
+	}
+	if len(optional) > 0 {
+		count := display.Count(len(unique(optional)), "optional alert")
+		notes = append(notes, fmt.Sprintf("%s can fire only with: %s.", count, strings.Join(unique(needs), "; ")))
+	}
+	p.section("Notes", notes)
+
+	p.line("")
+	p.line("--format=json has the details.")
+	return p.String()
+}
+
+// reach sums up the routes of one severity in at most one line.
+func (r *Report) reach(severity cluster.Severity) []string {
+	all := Route{Severity: severity}
+	var receivers []string
+	for _, route := range slices.Concat(r.Routes, r.OtherRoutes) {
+		if route.Severity == severity {
+			all.Alerts = append(all.Alerts, route.Alerts...)
+			all.Clusters = append(all.Clusters, route.Clusters...)
+			receivers = append(receivers, describe(route.Receivers))
+		}
+	}
+	if len(receivers) == 0 {
+		return nil
+	}
+
+	all.Alerts, all.Clusters = unique(all.Alerts), unique(all.Clusters)
+	return []string{all.reaching(strings.Join(unique(receivers), " or "))}
+}
+
+func (r Route) reaching(receivers string) string {
+	return fmt.Sprintf("%s of %s would reach %s",
+		display.Count(len(r.Alerts), string(r.Severity)+" alert"), display.Count(len(r.Clusters), "cluster"), receivers)
+}
+
+func (r *Report) headline() string { return strings.ToUpper(string(r.Health)) + ": " + r.Summary }
+
+func (r *Report) unchecked(prefix string) (lines []string) {
+	for _, u := range r.NotChecked {
+		lines = append(lines, prefix+u.Subject+": "+u.Reason)
+	}
+	return lines
+}
+
+func (r *Report) inFull() string {
 	var p page
-	p.line(strings.ToUpper(string(r.Health)) + ": " + r.Summary)
+	p.line(r.headline())
 	p.findings(filter(r.Findings, func(f Finding) bool { return f.Severity != Info }))
 	p.perCluster("Alerts that lack series", r.Clusters, Cluster.faults)
+	p.section("Not checked", r.unchecked(""))
 
-	var unchecked []string
-	for _, u := range r.NotChecked {
-		unchecked = append(unchecked, u.Subject+": "+u.Reason)
+	checked := r.checked()
+	for _, route := range r.Routes {
+		checked = append(checked, route.reaching(describe(route.Receivers)), "  such as "+labels(route.Example).String())
 	}
-	p.section("Not checked", unchecked)
-	p.section("Checked", r.checked())
+	p.section("Checked", slices.Concat(checked, r.reach(cluster.Warning), r.reach(Info)))
 
 	p.findings(r.findings(Info))
 	p.perCluster("Optional", r.Clusters, Cluster.options)
@@ -91,12 +183,6 @@ func (r *Report) checked() (lines []string) {
 	}
 	if len(r.Alertmanagers) > 0 {
 		lines = append(lines, "Prometheus sends alerts to "+some(r.Alertmanagers))
-	}
-	for _, route := range r.Routes {
-		lines = append(lines,
-			fmt.Sprintf("%s of %s would reach %s", display.Count(len(route.Alerts), "critical alert"),
-				display.Count(len(route.Clusters), "cluster"), describe(route.Receivers)),
-			"  such as "+labels(route.Example).String())
 	}
 	return lines
 }
@@ -135,10 +221,18 @@ func (c Cluster) options() (lines []string) {
 }
 
 // page is a text in which no word of a server can start a line or steer the terminal.
-type page struct{ strings.Builder }
+type page struct {
+	strings.Builder
+
+	width int // at which lines are cut, 0 for none
+}
 
 func (p *page) line(text string) {
-	p.WriteString(textfile.Visible(strings.NewReplacer("\n", " ", "\r", " ").Replace(text)) + "\n")
+	text = textfile.Visible(strings.NewReplacer("\n", " ", "\r", " ").Replace(text))
+	if r := []rune(text); p.width > 0 && len(r) > p.width {
+		text = string(r[:p.width-3]) + "..."
+	}
+	p.WriteString(text + "\n")
 }
 
 func (p *page) section(title string, lines []string) {
