@@ -1,0 +1,46 @@
+package promql
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql/parser"
+)
+
+// Unscope returns a query without the matchers by which the chart's _scope.tpl limits it to one release,
+// and these matchers as a selector without a name. An invalid query is returned as it is.
+func Unscope(query string) (rest string, scope Selector) {
+	expr, err := parseQuery(query)
+	if err != nil {
+		return query, scope
+	}
+
+	walk(expr, func(node parser.Node) {
+		if s, ok := node.(*parser.VectorSelector); ok {
+			added := scopeOf(s.LabelMatchers)
+			scope.matchers = append(scope.matchers, added...)
+			s.LabelMatchers = slices.DeleteFunc(s.LabelMatchers, func(m *labels.Matcher) bool { return slices.Contains(added, m) })
+		}
+	})
+	return expr.String(), scope
+}
+
+// scopeOf returns the matchers on the release, on its clusters or none, and on its namespace and Service.
+func scopeOf(matchers []*labels.Matcher) []*labels.Matcher {
+	var added, target []*labels.Matcher
+	for _, m := range matchers {
+		switch {
+		case m.Name == "etcd_monitor_release", m.Type == labels.MatchRegexp && strings.HasPrefix(m.Value, "|"):
+			added = append(added, m)
+		case (m.Name == "namespace" || m.Name == "service") && m.Type == labels.MatchRegexp && regexp.QuoteMeta(m.Value) == m.Value:
+			target = append(target, m)
+		}
+	}
+
+	if len(target) == 2 {
+		return append(added, target...)
+	}
+	return added
+}
