@@ -159,6 +159,7 @@ groups:
             The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -187,6 +188,7 @@ groups:
             {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -217,6 +219,7 @@ groups:
             The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -234,6 +237,7 @@ groups:
             of the database quota, without their old revisions.
           resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -253,6 +257,7 @@ groups:
             the last day.
           resolved: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.cluster }} was growing fast.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -270,6 +275,7 @@ groups:
             {{ $value | humanizeDuration }} or longer.
           resolved: 'The API server waited long for etcd cluster {{ $labels.cluster }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -287,6 +293,7 @@ groups:
             failures of admission webhooks.
           resolved: 'Writes of the API server to etcd cluster {{ $labels.cluster }} were failing.'
           command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -314,6 +321,7 @@ groups:
             {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} were failing.'
           command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -351,6 +359,7 @@ groups:
             {{- else if eq $labels.missing "requests" }}Prometheus has no metrics of requests to the API server
             {{- else }}The API server of {{ $labels.cluster }} does not report this, or Prometheus drops it{{ end }}.
           resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked an input: {{ $labels.missing }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}

@@ -68,7 +68,7 @@ const exporterRules = "etcd-monitor.rules.yml"
 // exporterAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const exporterAlerts = `
-EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
+EtcdFindingPersists EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
 EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
 EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
 EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
@@ -251,7 +251,7 @@ func TestAnnotations(t *testing.T) {
 				continue
 			}
 			names := slices.Sorted(maps.Keys(r.Annotations))
-			expected := []string{"command", "dashboard_url", "description", "resolved", "runbook_url", "summary"}
+			expected := []string{"command", "dashboard_url", "description", "resolved", "run_on", "runbook_url", "summary"}
 			if r.Labels["severity"] == "none" {
 				expected = []string{"dashboard_url", "description", "runbook_url", "summary"}
 			}
@@ -269,7 +269,7 @@ func TestAnnotations(t *testing.T) {
 				t.Errorf("%s: dashboard_url %q, want %q", r.Alert, got, want)
 			}
 			for _, a := range []string{"summary", "description"} {
-				text := r.Annotations[a]
+				text := strings.TrimSuffix(r.Annotations[a], causeQuery(r))
 				for _, v := range valued.FindAllString(condition.ReplaceAllString(text, ""), -1) {
 					if !humane.MatchString(v) {
 						t.Errorf("%s: the %s has a number that is not formatted for people: %s", r.Alert, a, v)

@@ -161,6 +161,7 @@ spec:
               quorum. Writes and linearizable reads fail.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -201,10 +202,10 @@ spec:
             summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
             description: >-
               Prometheus scraped voting members of {{ $labels.cluster }} within the last day, or still has them as
-              targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and
-              the cluster is.
+              targets, but none of them responds now. It is unknown whether clients reach them.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -230,6 +231,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -252,6 +254,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -272,7 +275,8 @@ spec:
               The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
-            command: etcdctl member list -w table
+            command: etcd-monitor ctl --local member list -w table
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -316,6 +320,7 @@ spec:
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -341,6 +346,7 @@ spec:
               has lost its leader.
             resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -379,9 +385,10 @@ spec:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
             description: >-
               A member of {{ $labels.cluster }} saw {{ $value | humanize }} leader changes within an hour. Each change
-              stops writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+              stops writes for seconds.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -400,7 +407,8 @@ spec:
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
               than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --local endpoint status --cluster -w table
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -418,7 +426,8 @@ spec:
               Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
               more than 24 hours. An upgrade was probably left unfinished.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --local endpoint status --cluster -w table
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -436,9 +445,10 @@ spec:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
-              {{ $value | humanize }} times within an hour. It may run out of memory, or fail its liveness probe.
+              {{ $value | humanize }} times within an hour.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: journalctl -u etcd --since=-2h | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -466,6 +476,7 @@ spec:
               sync.
             resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -514,6 +525,7 @@ spec:
               {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -558,6 +570,7 @@ spec:
               election.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -580,6 +593,7 @@ spec:
               {{ $labels.cluster }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
             resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -607,6 +621,7 @@ spec:
               heartbeat interval is 100ms by default and must not be shorter than a round trip.
             resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -627,6 +642,7 @@ spec:
               heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
             resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -645,6 +661,7 @@ spec:
               {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -664,6 +681,7 @@ spec:
               too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
             resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -751,6 +769,7 @@ spec:
               {{ $value | humanizeDuration }}.
             resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -803,6 +822,7 @@ spec:
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -841,6 +861,7 @@ spec:
               rate, the month's error budget (0.1 % of requests) is used up within days.
             resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -866,6 +887,7 @@ spec:
               commit them as fast as they arrive.
             resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -888,6 +910,7 @@ spec:
               {{ $labels.cluster }} failed within five minutes, although the member has a leader.
             resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -909,6 +932,7 @@ spec:
               {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -929,6 +953,7 @@ spec:
               a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
             command: journalctl -u etcd | grep -E 'snapshot' | tail -20
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -950,6 +975,7 @@ spec:
               {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -980,6 +1006,7 @@ spec:
               {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1062,7 +1089,8 @@ spec:
               At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
               reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
-            command: etcd-monitor ctl census --live=30s
+            command: etcd-monitor ctl --local census --live=30s
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1083,6 +1111,7 @@ spec:
               {{ $value | humanize1024 }}B.
             resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1154,7 +1183,8 @@ spec:
               {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
               The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-            command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+            command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl --local repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1173,6 +1203,7 @@ spec:
               {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
             resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1203,7 +1234,8 @@ spec:
               {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
               save a snapshot now: deleted keys stay in the history only until the next compaction.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
-            command: etcd-monitor ctl snapshot save now.db
+            command: etcd-monitor ctl --local snapshot save now.db
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1222,7 +1254,8 @@ spec:
               {{ $labels.cluster }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and
               neither reuse nor revoke them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
-            command: etcdctl lease list | head -1
+            command: etcd-monitor ctl --local lease list | head -1
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1259,6 +1292,7 @@ spec:
               {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1280,6 +1314,7 @@ spec:
               may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1299,6 +1334,7 @@ spec:
               {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
             resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1322,6 +1358,7 @@ spec:
               watchers, more than twice as many as a day ago.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1379,6 +1416,7 @@ spec:
               restarted.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1412,6 +1450,7 @@ spec:
               {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
             command: etcd-monitor diagnose
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1487,7 +1526,8 @@ spec:
               Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
               although every healthy member exports it. A filter probably drops it, with the rest of its family.
             resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
-            command: etcd-monitor check prometheus URL
+            command: etcd-monitor check prometheus http://localhost:9090
+            run_on: the host of Prometheus
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1512,7 +1552,8 @@ spec:
               Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
               scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
             resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
-            command: etcd-monitor check prometheus URL
+            command: etcd-monitor check prometheus http://localhost:9090
+            run_on: the host of Prometheus
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -17,9 +17,12 @@
 #   exported_service, so the rules read both.
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
-# * The annotation `command` is one of the runbook, and contains no label: people paste it
-#   into a shell. `resolved` is in the past tense, and has no figure: Prometheus expands
-#   it while the alert fires.
+# * People paste the annotation `command` into a shell on the machine that `run_on` names.
+#   Its only label is the cluster, in quotes. `resolved` is in the past tense, and has no
+#   figure: Prometheus expands it while the alert fires.
+# * A description ends with the cause and the first step, if the exporter knows them. The
+#   query is the same everywhere: topk picks the exporter that sees most, and the range
+#   bridges a lost scrape. No expression reads the cause, and the rest of a text claims none.
 # * A lost scrape must not restart `for`, or an exporter that often answers late would
 #   never raise an alert. So rules with a `for` fall back to the last value. They look
 #   back less far than `for`, or one bad scrape before a gap would become an alert. A
@@ -188,10 +191,12 @@ spec:
               too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
               Voting members up:
               {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-              needed for a quorum: {{ .Value | humanize }}{{ end }}{{ with printf "max by (member) (last_over_time(etcd_monitor_member_up{cluster=%q}[3m])) == 0" $labels.cluster | query | sortByLabel "member" }},
-              down: {{ range $i, $m := . }}{{ if $i }}, {{ end }}{{ .Labels.member }}{{ end }}{{ end }}.
+              needed for a quorum: {{ .Value | humanize }}{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -212,12 +217,12 @@ spec:
             summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
             description: >-
               etcd-monitor cannot reach any endpoint of
-              {{ $labels.cluster }}{{ with printf "count by (reason) (group by (endpoint, reason) (label_replace(last_over_time(etcd_monitor_member_unreachable{cluster=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\")))" $labels.cluster | query | sortByLabel "reason" }}
-              ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}:
-              {{ .Value | humanize }}{{ end }}){{ end }}. Either the cluster is down, or the network between etcd-monitor
-              and the cluster is.
+              {{ $labels.cluster }}. It is unknown whether clients can.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -239,7 +244,8 @@ spec:
               {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
               configuration, or its exporter is gone. No other alert can fire for this cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
-            command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -274,8 +280,11 @@ spec:
               {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
               of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
               {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -302,8 +311,11 @@ spec:
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
               {{- else }}The cluster has lost its quorum{{ end }}
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -320,12 +332,15 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
           annotations:
-            summary: 'A network partition has cost etcd cluster {{ $labels.cluster }} its quorum: {{ $labels.member }} is cut off.'
+            summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
             description: >-
-              Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others cannot reach each other.
-              Neither side has a quorum, so all writes fail. Fix the network; do not restart members.
-            resolved: 'A network partition had cost etcd cluster {{ $labels.cluster }} its quorum.'
-            command: etcd-monitor diagnose
+              Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others form no quorum,
+              so all writes fail. Do not restart members before you know why.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -349,9 +364,10 @@ spec:
             summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
             description: >-
               One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
-              locations is partitioned, and clients on the wrong side cannot write.
+              locations may be partitioned, and then clients on the wrong side cannot write.
             resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -372,8 +388,11 @@ spec:
             description: >-
               Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
               data diverge with every write.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -392,8 +411,11 @@ spec:
               The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
               Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
               {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -415,7 +437,8 @@ spec:
               Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
               IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
             resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
-            command: curl -sS $MONITOR/metrics | grep member_info
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -442,9 +465,12 @@ spec:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
             description: >-
               The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
-              writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+              writes for seconds.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
-            command: journalctl -u etcd --since=-1h | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -478,16 +504,17 @@ spec:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
-              minutes{{ with printf "group by (endpoint, reason) (label_replace(last_over_time(etcd_monitor_member_unreachable{cluster=%q,member=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\"))" $labels.cluster $labels.member | query | sortByLabel "endpoint" }}
-              ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.endpoint }}:
-              {{ .Labels.reason }}{{ end }}){{ end }}.
+              minutes.
               {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
               {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
               {{- else }}The cluster has lost its quorum{{ end }}
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -524,8 +551,11 @@ spec:
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
               {{- else }}The cluster has lost its quorum{{ end }}
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -537,10 +567,10 @@ spec:
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour. It may
-              run out of memory, or fail its liveness probe.
+              {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
-            command: journalctl -u etcd --since=-2h | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -560,8 +590,11 @@ spec:
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
               {{- else }}The cluster has lost its quorum{{ end }}
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
-            command: etcdctl member list -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -575,7 +608,8 @@ spec:
               {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
               it is promoted, it adds no fault tolerance.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -594,7 +628,8 @@ spec:
               members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
               {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -608,7 +643,8 @@ spec:
               A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
               upgrade takes effect, and new members can join only with the older version.
             resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -621,7 +657,8 @@ spec:
             description: >-
               Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
             resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
-            command: etcdctl member list -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -644,8 +681,11 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
               Serializable reads from it return stale data, and it cannot take over if another member fails.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
-            command: etcdctl endpoint status --cluster -w table
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -679,8 +719,11 @@ spec:
               and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
               {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
               The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
+              $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-            command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+            command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -699,8 +742,11 @@ spec:
             description: >-
               At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
               a client reads depends on the member it is connected to.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
-            command: etcd-monitor ctl repair corrupt --dry-run
+            command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -732,8 +778,11 @@ spec:
             description: >-
               Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
               backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -750,8 +799,11 @@ spec:
             description: >-
               The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
               it has caught up with them. What a client reads depends on the member it is connected to.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -769,7 +821,8 @@ spec:
               {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
               snapshot now: deleted keys stay in the history only until the next compaction.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
-            command: etcd-monitor ctl snapshot save now.db
+            command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -812,8 +865,11 @@ spec:
             description: >-
               The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
               its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -845,8 +901,11 @@ spec:
               The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
               its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
               {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -863,8 +922,11 @@ spec:
               The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
               configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
               defragmentations take.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -885,7 +947,8 @@ spec:
               In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
               {{ $value | humanizePercentage }} of the database quota.
             resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
-            command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
+            command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -978,8 +1041,11 @@ spec:
             description: >-
               At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
               reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
-            command: etcd-monitor ctl census --live=30s
+            command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -999,7 +1065,8 @@ spec:
               Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
               counts towards the quota until then.
             resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1017,8 +1084,11 @@ spec:
             description: >-
               {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
               Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1040,8 +1110,11 @@ spec:
               The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
               {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
               It should have been renewed by now.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+              $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1070,8 +1143,11 @@ spec:
               The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
               {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
               TLS connections fail with an expired certificate.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+              $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1091,8 +1167,11 @@ spec:
             description: >-
               The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
               configuration allows. Whatever takes them has stopped, or fails.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
-            command: curl -sS $MONITOR/metrics | grep _snapshot
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1108,8 +1187,11 @@ spec:
             summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
             description: >-
               The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
-            command: etcd-monitor diagnose --config.file=monitor.yml --cluster=NAME
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1135,7 +1217,8 @@ spec:
             description: >-
               There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
             resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
-            command: curl -sS $MONITOR/metrics | grep _snapshot
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1278,8 +1361,11 @@ spec:
               is
               {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
               the limit is {{ .Value | humanizeDuration }}{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1311,8 +1397,11 @@ spec:
               Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
               {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1335,8 +1424,11 @@ spec:
             description: >-
               Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
               {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1383,8 +1475,11 @@ spec:
             description: >-
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1424,8 +1519,11 @@ spec:
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
               {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1447,8 +1545,11 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
               the last hour. Each stall can expire leases and cause an election.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
-            command: journalctl -u etcd --since=-1h | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1466,8 +1567,11 @@ spec:
             description: >-
               The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
               {{ $value | humanizeDuration }}. Below 25ms is healthy.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
-            command: journalctl -u etcd --since=-30min | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1490,8 +1594,11 @@ spec:
               The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }}
               is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than
               a round trip.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1521,9 +1628,12 @@ spec:
             summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
             description: >-
               At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
-              for minutes. The leader's disk cannot keep up with the write load, or there is no quorum.
+              for minutes.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1543,8 +1653,11 @@ spec:
             description: >-
               {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
               minutes, although the cluster has a quorum.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
-            command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1563,8 +1676,11 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
               that it has not applied. At 5000 etcd rejects further proposals.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
-            command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1577,9 +1693,12 @@ spec:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
             description: >-
               On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
-              than 100ms to apply. Large range requests and transactions are the usual cause; the member's log shows them.
+              than 100ms to apply. The member's log shows them.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
-            command: journalctl -u etcd --since=-15min | etcd-monitor explain
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1649,8 +1768,11 @@ spec:
               Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
               objective allows 0.1 %
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1667,8 +1789,11 @@ spec:
               Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
               failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
               the limit is {{ .Value | humanizePercentage }}{{ end }}.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1697,7 +1822,8 @@ spec:
               Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
               objective allows 0.1 %.
             resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1720,7 +1846,8 @@ spec:
               {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
               descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1737,7 +1864,8 @@ spec:
               {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
               configured limit. This includes the database, which is memory-mapped.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1754,8 +1882,11 @@ spec:
             description: >-
               {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
               to it. Heartbeats will soon be late, and the cluster may lose its leader.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1769,8 +1900,11 @@ spec:
               At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
               for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
               memory.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
+              $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1793,7 +1927,8 @@ spec:
               {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
               as a day ago. Either a client leaks watchers, or there are many new clients.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1815,7 +1950,8 @@ spec:
               {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
               every one of them, and a new leader has to take them all over.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
-            command: etcdctl lease list | head -1
+            command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1862,7 +1998,8 @@ spec:
               {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
               the target is {{ .Value | humanize }}{{ end }}.
             resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1879,6 +2016,7 @@ spec:
               more than twice its interval. A drop in performance would go unnoticed.
             resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
             command: kubectl get cronjobs,jobs -A | grep benchmark
+            run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1899,7 +2037,8 @@ spec:
               The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
               {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
             resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
-            command: curl -s http://pushgateway:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+            command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+            run_on: the host of the Pushgateway
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2051,7 +2190,8 @@ spec:
               {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
               and others, {{ len . }} in total{{ end }}{{ end }}.
             resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
-            command: curl -sS $MONITOR/-/healthy
+            command: journalctl -u etcd-monitor | tail -20
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2065,7 +2205,8 @@ spec:
               Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
               monitored by another etcd-monitor.
             resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
-            command: curl -sS $MONITOR/-/healthy
+            command: journalctl -u etcd-monitor | tail -20
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2081,7 +2222,8 @@ spec:
               Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
               the target. If it monitors several clusters, one that works hides the failure of another.
             resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
-            command: etcd-monitor check prometheus URL
+            command: etcd-monitor check prometheus http://localhost:9090
+            run_on: the host of Prometheus
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2099,6 +2241,7 @@ spec:
               until etcd-monitor is restarted, which then fails.
             resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
             command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2113,7 +2256,8 @@ spec:
               The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
               fire.
             resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
-            command: curl -s $MONITOR/metrics | grep -E 'quorum_unknown|collector_success.* 0|digest_error|rpc_permitted.* 0|member_unreachable'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2131,8 +2275,11 @@ spec:
             description: >-
               Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
               the cluster loses its quorum, EtcdQuorumLost will not fire.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2153,10 +2300,12 @@ spec:
             summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
             description: >-
               etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
-              minutes{{ range printf "group by (reason) (etcd_monitor_cluster_quorum_unknown{cluster=%q} == 1)" $labels.cluster | query | sortByLabel "reason" }}
-              ({{ .Labels.reason }}){{ end }}. Clients may be unable to write, and EtcdQuorumLost would not fire.
+              minutes. Clients may be unable to write, and EtcdQuorumLost would not fire.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+              $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2176,7 +2325,8 @@ spec:
               The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
               memory and file descriptors cannot fire.
             resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
-            command: etcd-monitor diagnose
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2191,7 +2341,8 @@ spec:
               {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
               alerts are delayed by as much.
             resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
-            command: curl -s $MONITOR/metrics | grep -E 'scrape_duration_seconds|member_(rtt_seconds|unreachable)'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2227,6 +2378,7 @@ spec:
               database has failed. History waits in memory; when that is full, the oldest is lost.
             resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
             command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2241,7 +2393,8 @@ spec:
               etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
               the last 15 minutes: its database takes them too slowly, or not at all.
             resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
-            command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
+            command: journalctl -u etcd-monitor | grep history | tail -3
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2261,6 +2414,7 @@ spec:
               its history. Once the disk is full, no more history is stored.
             resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
             command: df -h /var/lib/etcd-monitor
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2277,7 +2431,8 @@ spec:
               The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
               the steps, and the command that carries them out.
             resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
-            command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2292,7 +2447,8 @@ spec:
               The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
               shows why.
             resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
-            command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2307,7 +2463,8 @@ spec:
               No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
               lock, and the command that releases it if that process has crashed.
             resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
-            command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
+            command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2388,7 +2545,8 @@ spec:
               Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
               probably drops it, with the rest of its family.
             resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
-            command: etcd-monitor check prometheus URL
+            command: etcd-monitor check prometheus http://localhost:9090
+            run_on: the host of Prometheus
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2407,13 +2565,50 @@ spec:
               Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
               known. Clusters that only this exporter monitors could fail without an alert.
             resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
-            command: etcd-monitor check prometheus URL
+            command: etcd-monitor check prometheus http://localhost:9090
+            run_on: the host of Prometheus
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-cluster
 
-    # What keeps the consequences of a fault from being reported too.
+    # Causes without an alert, and what keeps the consequences of a fault from being reported too.
     - name: etcd-monitor-causes
       rules:
+        # The findings that have no alert of their own. One about connections does not begin beside
+        # the alerts that it can cause, which name it. It does not end because of them.
+        - alert: EtcdFindingPersists
+          expr: >-
+            group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
+              severity="warning",
+              code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+            }[3m]))
+            unless on (cluster, code, member) (
+              (
+                last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+                and on (cluster) (
+                  ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted",severity!="none"}
+                  or ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"}
+                )
+                or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+                and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
+              )
+              unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
+            )
+          for: 10m
+          keep_firing_for: 3m
+          labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
+          annotations:
+            summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
+            description: >-
+              etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.cluster }}
+              for more than ten minutes.
+              {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
+              $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+            resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
         # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
         # alert has the kind of each other one, for longer: a consequence stays in a range of
         # five minutes, and may fire before a cause with a long `for`. Only the first twelve

@@ -35,7 +35,8 @@ tests:
               summary: The last backup of etcd cluster prod is 1d 2h 15m 0s old.
               description: The newest backup of prod was taken 1d 2h 15m 0s ago, longer than the configuration allows. Whatever takes them has stopped, or fails.
               resolved: The last backup of etcd cluster prod was too old.
-              command: curl -sS $MONITOR/metrics | grep _snapshot
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -50,6 +50,7 @@ tests:
                 performance would go unnoticed.
               resolved: The benchmark write of etcd cluster prod was overdue.
               command: kubectl get cronjobs,jobs -A | grep benchmark
+              run_on: a machine whose kubectl reaches the benchmark of prod
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

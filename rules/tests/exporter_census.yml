@@ -42,6 +42,7 @@ tests:
                 In the last backup of prod, admissionreports.kyverno.io and its old revisions took 50% of the
                 database quota.
               resolved: The database of etcd cluster prod was filled by admissionreports.kyverno.io.
-              command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
+              command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

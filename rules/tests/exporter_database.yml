@@ -50,7 +50,8 @@ tests:
                 The alarm CORRUPT is raised for all members of prod. The members hold different data. The whole cluster
                 rejects writes until the cause is fixed and the alarm is disarmed.
               resolved: The alarm CORRUPT was active in etcd cluster prod.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -100,7 +101,8 @@ tests:
                 The database of m1 in prod has used 80% of its quota. At 100 % etcd raises the alarm NOSPACE and
                 rejects writes.
               resolved: The database of member m1 of etcd cluster prod was close to its quota.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

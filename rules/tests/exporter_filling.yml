@@ -37,6 +37,7 @@ tests:
                 At its recent growth rate, the database of m1 in prod reaches its quota in about 11m 0s.
                 Then etcd rejects writes.
               resolved: The database of member m1 of etcd cluster prod was filling up.
-              command: etcd-monitor ctl census --live=30s
+              command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -38,7 +38,8 @@ tests:
                 The certificate CN=monitor (/etc/etcd/client.pem) of prod expires in 1d 23h 49m 0s. TLS connections
                 fail with an expired certificate.
               resolved: A certificate of etcd cluster prod was about to expire, or had expired.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -58,7 +59,8 @@ tests:
                 The certificate CN=m1 (https://m1:2379) of prod has expired. TLS connections fail with an expired
                 certificate.
               resolved: A certificate of etcd cluster prod was about to expire, or had expired.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -101,7 +103,8 @@ tests:
                 Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail
                 without an alert. Not monitored now: prod.
               resolved: etcd-monitor a:8080 was down, so nothing monitored etcd cluster prod.
-              command: curl -sS $MONITOR/-/healthy
+              command: journalctl -u etcd-monitor | tail -20
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -154,7 +157,8 @@ tests:
               description: >-
                 m1 cannot be measured now. The alert stays until a repair is seen.
               resolved: The database of member m1 of etcd cluster prod had almost reached its quota.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -256,7 +260,8 @@ tests:
                 Prometheus cannot scrape etcd-monitor at node-1. Every cluster that it monitors is still monitored by
                 another etcd-monitor.
               resolved: etcd-monitor node-1 was down.
-              command: curl -sS $MONITOR/-/healthy
+              command: journalctl -u etcd-monitor | tail -20
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
 

@@ -30,10 +30,11 @@ tests:
             exp_annotations:
               summary: Member m2 of etcd cluster prod is down.
               description: >-
-                m2 of prod has not responded for more than three minutes (http://m2:2379: refused).
+                m2 of prod has not responded for more than three minutes.
                 One more failure would cost the cluster its quorum.
               resolved: Member m2 of etcd cluster prod was down.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -124,7 +125,8 @@ tests:
                 configuration is out of date.
                 One more failure may cost the cluster its quorum.
               resolved: The endpoint https://etcd-3.example:2379 of etcd cluster prod did not respond.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -248,8 +250,9 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
-                m1 of prod restarted 4 times within an hour. It may run out of memory, or fail its liveness probe.
+                m1 of prod restarted 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
-              command: journalctl -u etcd --since=-2h | etcd-monitor explain
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -53,9 +53,9 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow to apply requests.
               description: >-
-                On m1 of prod, 0.13 requests per second take more than 100ms to apply. Large range requests and
-                transactions are the usual cause; the member's log shows them.
+                On m1 of prod, 0.13 requests per second take more than 100ms to apply. The member's log shows them.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
-              command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -59,7 +59,8 @@ tests:
                 Only 2 of 3 voting members of no tolerance serve linearizable reads. One more failure would cost the
                 cluster its quorum.
               resolved: Too few voting members of etcd cluster no tolerance were working.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='no tolerance'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=no+tolerance
 

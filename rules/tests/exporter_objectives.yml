@@ -81,7 +81,8 @@ tests:
                 The Pushgateway rejected the latest results of the benchmark put of prod at 1970-01-01 00:03:00 +0000
                 UTC. The figures it exposes are older.
               resolved: The Pushgateway rejected results of the benchmark put of etcd cluster prod.
-              command: curl -s http://pushgateway:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+              command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+              run_on: the host of the Pushgateway
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -37,7 +37,8 @@ tests:
                 an outdated one. Clients connected to it cannot write.
                 One more failure may cost the cluster its quorum.
               resolved: Member m2 of etcd cluster prod was cut off from its peers.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -49,7 +49,8 @@ tests:
               summary: Member m1 of etcd cluster prod is slow (write).
               description: The 99th percentile latency of write probes through m1 of prod is 175ms; the limit is 100ms.
               resolved: Member m1 of etcd cluster prod was slow (write).
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

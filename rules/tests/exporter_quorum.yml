@@ -60,9 +60,10 @@ tests:
               summary: etcd cluster prod has lost its quorum.
               description: >-
                 No voting member of prod can serve a linearizable read, so writes fail too. Voting members up: 1,
-                needed for a quorum: 2, down: m2, m3.
+                needed for a quorum: 2.
               resolved: etcd cluster prod had lost its quorum.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -103,10 +104,10 @@ tests:
             exp_annotations:
               summary: No member of etcd cluster a "b" {c} responds.
               description: >-
-                etcd-monitor cannot reach any endpoint of a "b" {c} (refused: 2). Either the cluster is down, or the
-                network between etcd-monitor and the cluster is.
+                etcd-monitor cannot reach any endpoint of a "b" {c}. It is unknown whether clients can.
               resolved: etcd cluster a "b" {c} was unreachable.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='a "b" {c}'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=a+%22b%22+%7Bc%7D
 
@@ -153,7 +154,8 @@ tests:
                 Only 2 of 3 voting members of prod serve linearizable reads. One more failure would cost the cluster
                 its quorum.
               resolved: Too few voting members of etcd cluster prod were working.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -208,6 +210,7 @@ tests:
                 Only 3 of 5 voting members of five serve linearizable reads. Fewer members are up than
                 min_available_nodes requires.
               resolved: Too few voting members of etcd cluster five were working.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=five

@@ -27,7 +27,8 @@ tests:
               summary: The remediation policy fragmentation proposes a remedy for etcd cluster prod.
               description: The conditions of the policy fragmentation hold for prod. The page of the cluster shows the steps, and the command that carries them out.
               resolved: The remediation policy fragmentation proposed a remedy for etcd cluster prod.
-              command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -52,7 +53,8 @@ tests:
               summary: The remediation policy nospace could not repair etcd cluster prod.
               description: The last remedy of the policy nospace for prod has failed. The page of the cluster shows why.
               resolved: The remediation policy nospace failed to repair etcd cluster prod.
-              command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -78,6 +80,7 @@ tests:
               summary: An operation has held the lock of etcd cluster prod for more than 15 minutes.
               description: No other operation or remedy can start on prod. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
               resolved: An operation held the lock of etcd cluster prod for too long.
-              command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
+              command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -34,7 +34,8 @@ tests:
               summary: Too many requests to etcd cluster prod are failing.
               description: Within the last five minutes, 10% of the requests to prod failed; the limit is 5%.
               resolved: Too many requests to etcd cluster prod were failing.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -48,7 +48,8 @@ tests:
                 prod runs these versions (number of members): 3.5.35 (1) 3.6.16 (1). An upgrade was probably left
                 unfinished.
               resolved: The members of etcd cluster prod were running different versions.
-              command: etcdctl endpoint status --cluster -w table
+              command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod' endpoint status --cluster -w table
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

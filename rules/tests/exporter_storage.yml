@@ -31,6 +31,7 @@ tests:
                 History waits in memory; when that is full, the oldest is lost.
               resolved: etcd-monitor a:8080 was unable to write history to its database.
               command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -59,7 +60,8 @@ tests:
                 etcd-monitor a:8080 (job monitoring) dropped 30 rows of history in the last 15 minutes: its database takes them
                 too slowly, or not at all.
               resolved: etcd-monitor a:8080 was losing history.
-              command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
+              command: journalctl -u etcd-monitor | grep history | tail -3
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
               dashboard_url: /d/etcd-monitor-cluster
 
@@ -88,5 +90,6 @@ tests:
                 no more history is stored.
               resolved: The disk with the history of etcd-monitor a:8080 was nearly full.
               command: df -h /var/lib/etcd-monitor
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
               dashboard_url: /d/etcd-monitor-cluster

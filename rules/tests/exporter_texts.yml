@@ -27,7 +27,8 @@ tests:
                 The alarm NOSPACE is raised for member m1 of c. The database is full: its size is 2.25GiB, and its
                 quota 2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster c was full.
-              command: etcd-monitor ctl repair nospace
+              command: etcd-monitor ctl repair nospace --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='c'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=c
 
@@ -58,7 +59,8 @@ tests:
                 m1 of five has not responded for more than three minutes. The cluster would keep its quorum after
                 one more failure.
               resolved: Member m1 of etcd cluster five was down.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=five
           - exp_labels: {cluster: three, member: m1, severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -68,7 +70,8 @@ tests:
                 m1 of three has not responded for more than three minutes. One more failure would cost the cluster
                 its quorum.
               resolved: Member m1 of etcd cluster three was down.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='three'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=three
           - exp_labels: {cluster: two, member: m1, severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -77,6 +80,7 @@ tests:
               description: >-
                 m1 of two has not responded for more than three minutes. The cluster has lost its quorum.
               resolved: Member m1 of etcd cluster two was down.
-              command: etcd-monitor diagnose
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='two'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=two

@@ -38,6 +38,7 @@ tests:
                 writes.
               resolved: The database of member 10.0.0.1:2379 of etcd cluster east was close to its quota.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
@@ -47,6 +48,7 @@ tests:
                 The database of m1 of prod has used 85% of its quota. At 100 % the whole cluster rejects writes.
               resolved: The database of member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -147,7 +149,8 @@ tests:
                 Member aa of east has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
                 until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster east was full.
-              command: etcd-monitor ctl repair nospace
+              command: etcd-monitor ctl --local repair nospace
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {alarm: "NOSPACE", cluster: "prod", server_id: "aa", via: "proxy", severity: critical, origin: native, kind: alarm_active, type: system_alarm}
@@ -157,7 +160,8 @@ tests:
                 Member aa of prod has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
                 until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster prod was full.
-              command: etcd-monitor ctl repair nospace
+              command: etcd-monitor ctl --local repair nospace
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

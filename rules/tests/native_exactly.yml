@@ -81,5 +81,6 @@ tests:
                 replaced. Expect leader elections and failed writes.
               resolved: The disk of member 1 of etcd cluster c was slow enough to cause elections.
               command: etcd-monitor diagnose
+              run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c

@@ -43,7 +43,8 @@ tests:
                 At its recent growth rate, the database of 10.0.0.1:2379 of east reaches its quota in about 22h 30m 0s.
                 Then etcd rejects writes.
               resolved: The database of member 10.0.0.1:2379 of etcd cluster east was filling up.
-              command: etcd-monitor ctl census --live=30s
+              command: etcd-monitor ctl --local census --live=30s
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
@@ -53,7 +54,8 @@ tests:
                 At its recent growth rate, the database of m1 of prod reaches its quota in about 23h 19m 0s.
                 Then etcd rejects writes.
               resolved: The database of member m1 of etcd cluster prod was filling up.
-              command: etcd-monitor ctl census --live=30s
+              command: etcd-monitor ctl --local census --live=30s
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -118,6 +120,7 @@ tests:
               description: Defragmenting 10.0.0.1:2379 of east would free 210MiB.
               resolved: Much of the database of member 10.0.0.1:2379 of etcd cluster east was free space.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
@@ -126,6 +129,7 @@ tests:
               description: Defragmenting m1 of prod would free 270MiB.
               resolved: Much of the database of member m1 of etcd cluster prod was free space.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -178,7 +182,8 @@ tests:
               description: >-
                 east has 102k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
               resolved: Leases were piling up in etcd cluster east.
-              command: etcdctl lease list | head -1
+              command: etcd-monitor ctl --local lease list | head -1
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: lease_explosion, type: resource}
@@ -187,6 +192,7 @@ tests:
               description: >-
                 prod has 103.2k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
               resolved: Leases were piling up in etcd cluster prod.
-              command: etcdctl lease list | head -1
+              command: etcd-monitor ctl --local lease list | head -1
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -46,6 +46,7 @@ tests:
                 Every write waits for a sync.
               resolved: The disk of member 10.0.0.1:2379 of etcd cluster east was slow.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -56,6 +57,7 @@ tests:
                 waits for a sync.
               resolved: The disk of member m1 of etcd cluster prod was slow.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -132,6 +134,7 @@ tests:
                 healthy.
               resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -140,6 +143,7 @@ tests:
               description: The 99th percentile latency of database commits on m1 of prod is 260ms. Below 25ms is healthy.
               resolved: Database commits on member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -198,6 +202,7 @@ tests:
                 The heartbeat interval is 100ms by default and must not be shorter than a round trip.
               resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
@@ -208,6 +213,7 @@ tests:
                 heartbeat interval is 100ms by default and must not be shorter than a round trip.
               resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -239,6 +245,7 @@ tests:
                 up. Followers may elect a new leader.
               resolved: Leader 10.0.0.1:2379 of etcd cluster east was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
@@ -249,6 +256,7 @@ tests:
                 may elect a new leader.
               resolved: Leader m1 of etcd cluster prod was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -280,6 +288,7 @@ tests:
                 linearizable read.
               resolved: Linearizable reads through member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -290,6 +299,7 @@ tests:
                 read.
               resolved: Linearizable reads through member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -319,6 +329,7 @@ tests:
               description: On 10.0.0.1:2379 of east, 0.11 requests per second take more than 100ms to apply.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_applies, type: high_latency}
@@ -327,6 +338,7 @@ tests:
               description: On m1 of prod, 0.21 requests per second take more than 100ms to apply.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -394,6 +406,7 @@ tests:
               description: The 99th percentile latency of Range requests to east is 1.1s.
               resolved: Range requests to etcd cluster east were slow.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", method: "Range", via: "proxy", severity: warning, origin: native, kind: latency_high, type: high_latency}
@@ -402,6 +415,7 @@ tests:
               description: The 99th percentile latency of Range requests to prod is 1.1s.
               resolved: Range requests to etcd cluster prod were slow.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -449,6 +463,7 @@ tests:
               description: The 99th percentile latency of Txn requests to east is 1.1s.
               resolved: Txn requests to etcd cluster east were slow.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", method: "Txn", via: "proxy", severity: warning, origin: native, kind: latency_high, type: high_latency}
@@ -457,6 +472,7 @@ tests:
               description: The 99th percentile latency of Txn requests to prod is 1.1s.
               resolved: Txn requests to etcd cluster prod were slow.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

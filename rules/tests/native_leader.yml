@@ -34,20 +34,20 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster east keeps changing.
               description: >-
-                A member of east saw 4 leader changes within an hour. Each change stops writes for seconds. The usual
-                causes are slow disks, CPU starvation and packet loss.
+                A member of east saw 4 leader changes within an hour. Each change stops writes for seconds.
               resolved: The leader of etcd cluster east changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: leader_flapping, type: leader_election}
             exp_annotations:
               summary: The leader of etcd cluster prod keeps changing.
               description: >-
-                A member of prod saw 5 leader changes within an hour. Each change stops writes for seconds. The usual
-                causes are slow disks, CPU starvation and packet loss.
+                A member of prod saw 5 leader changes within an hour. Each change stops writes for seconds.
               resolved: The leader of etcd cluster prod changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

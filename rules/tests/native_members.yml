@@ -32,6 +32,7 @@ tests:
                 Prometheus cannot scrape 10.0.0.1:2379 of east. One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -41,6 +42,7 @@ tests:
                 Prometheus cannot scrape m1 of prod. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was down.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -171,7 +173,8 @@ tests:
                 or it runs unmonitored and could fail without an alert.
                 One more failure may cost the cluster its quorum.
               resolved: Member bb of etcd cluster east was not being scraped.
-              command: etcdctl member list -w table
+              command: etcd-monitor ctl --local member list -w table
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", server_id: "bb", via: "proxy", severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -182,7 +185,8 @@ tests:
                 or it runs unmonitored and could fail without an alert.
                 One more failure may cost the cluster its quorum.
               resolved: Member bb of etcd cluster prod was not being scraped.
-              command: etcdctl member list -w table
+              command: etcd-monitor ctl --local member list -w table
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -257,7 +261,8 @@ tests:
                 10.0.0.1:2379 of east has been a learner for more than an hour. A learner does not vote: until it is
                 promoted, it adds no fault tolerance.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was a learner for too long.
-              command: etcdctl endpoint status --cluster -w table
+              command: etcd-monitor ctl --local endpoint status --cluster -w table
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
@@ -267,7 +272,8 @@ tests:
                 m1 of prod has been a learner for more than an hour. A learner does not vote: until it is promoted, it
                 adds no fault tolerance.
               resolved: Member m1 of etcd cluster prod was a learner for too long.
-              command: etcdctl endpoint status --cluster -w table
+              command: etcd-monitor ctl --local endpoint status --cluster -w table
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -305,19 +311,20 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east keeps restarting.'
               description: >-
-                10.0.0.1:2379 of east restarted 3 times within an hour. It may run out of memory, or fail its liveness
-                probe.
+                10.0.0.1:2379 of east restarted 3 times within an hour.
               resolved: Member 10.0.0.1:2379 of etcd cluster east restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_restarting, type: cluster_health}
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
-                m1 of prod restarted 4 times within an hour. It may run out of memory, or fail its liveness probe.
+                m1 of prod restarted 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

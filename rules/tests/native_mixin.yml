@@ -96,6 +96,7 @@ tests:
               description: The database of 1 of c has used 85% of its quota. At 100 % the whole cluster rejects writes.
               resolved: The database of member 1 of etcd cluster c was close to its quota.
               command: etcd-monitor diagnose
+              run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 
@@ -145,6 +146,7 @@ tests:
               description: 10 proposals through 1 of c failed within five minutes, although the member has a leader.
               resolved: Writes through member 1 of etcd cluster c were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 

@@ -40,6 +40,7 @@ tests:
                 and linearizable reads fail.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -50,6 +51,7 @@ tests:
                 and linearizable reads fail.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -188,10 +190,10 @@ tests:
               summary: No voting member of etcd cluster east can be scraped.
               description: >-
                 Prometheus scraped voting members of east within the last day, or still has them as targets, but none
-                of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
-                is.
+                of them responds now. It is unknown whether clients reach them.
               resolved: etcd cluster east was unreachable.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
@@ -199,10 +201,10 @@ tests:
               summary: No voting member of etcd cluster prod can be scraped.
               description: >-
                 Prometheus scraped voting members of prod within the last day, or still has them as targets, but none
-                of them responds now. Either the cluster is down, or the network between Prometheus and the cluster
-                is.
+                of them responds now. It is unknown whether clients reach them.
               resolved: etcd cluster prod was unreachable.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -291,6 +293,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was cut off from its peers.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: network_partition, type: network_partition}
@@ -302,6 +305,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -344,6 +348,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member etcd-1 of etcd cluster kube-etcd was cut off from its peers.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2381 of kube-etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=kube-etcd
 
@@ -391,6 +396,7 @@ tests:
                 their data diverge.
               resolved: etcd cluster east had more than one leader.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -401,6 +407,7 @@ tests:
                 their data diverge.
               resolved: etcd cluster prod had more than one leader.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -467,6 +474,7 @@ tests:
                 cluster its own `cluster` label. Until then, one cluster hides that the other has lost its leader.
               resolved: Several leaders were scraped under the name of etcd cluster etcd.
               command: etcd-monitor diagnose
+              run_on: the host of a member of etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=etcd
 

@@ -33,6 +33,7 @@ tests:
                 them as fast as they arrive.
               resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_pending, type: proposal_queue}
@@ -43,6 +44,7 @@ tests:
                 as they arrive.
               resolved: Writes were queuing up on member m1 of etcd cluster prod.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -92,6 +94,7 @@ tests:
                 leader.
               resolved: Writes through member 10.0.0.1:2379 of etcd cluster east were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
@@ -100,6 +103,7 @@ tests:
               description: 10 proposals through m1 of prod failed within five minutes, although the member has a leader.
               resolved: Writes through member m1 of etcd cluster prod were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -135,6 +139,7 @@ tests:
                 rejects writes.
               resolved: Member 10.0.0.1:2379 of etcd cluster east did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: apply_lag, type: proposal_queue}
@@ -145,6 +150,7 @@ tests:
                 writes.
               resolved: Member m1 of etcd cluster prod did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -177,6 +183,7 @@ tests:
                 cannot catch up without it.
               resolved: Member 10.0.0.1:2379 of etcd cluster east failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: snapshot_send_failing, type: proposal_queue}
@@ -187,5 +194,6 @@ tests:
                 up without it.
               resolved: Member m1 of etcd cluster prod failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -73,6 +73,7 @@ tests:
                 error budget (0.1 % of requests) within an hour.
               resolved: Too many requests to etcd cluster east were failing.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
@@ -83,6 +84,7 @@ tests:
                 error budget (0.1 % of requests) within an hour.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

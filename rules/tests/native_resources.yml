@@ -43,6 +43,7 @@ tests:
               description: 10.0.0.1:2379 of east has used 80.1% of its file descriptors. At 100 % it rejects connections.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was running out of file descriptors.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
@@ -51,6 +52,7 @@ tests:
               description: m1 of prod has used 85% of its file descriptors. At 100 % it rejects connections.
               resolved: Member m1 of etcd cluster prod was running out of file descriptors.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -97,6 +99,7 @@ tests:
                 cluster may lose its leader.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: cpu_high, type: resource}
@@ -107,6 +110,7 @@ tests:
                 lose its leader.
               resolved: Member m1 of etcd cluster prod was short of CPU.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -137,6 +141,7 @@ tests:
                 pending events in memory.
               resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east did not keep up.
               command: etcd-monitor diagnose
+              run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_watchers, type: resource}
@@ -147,5 +152,6 @@ tests:
                 in memory.
               resolved: Watchers on member m1 of etcd cluster prod did not keep up.
               command: etcd-monitor diagnose
+              run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -35,6 +35,7 @@ tests:
                 requests) is used up within days.
               resolved: Over hours, too many requests to etcd cluster east failed.
               command: etcd-monitor diagnose
+              run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
@@ -45,6 +46,7 @@ tests:
                 requests) is used up within days.
               resolved: Over hours, too many requests to etcd cluster prod failed.
               command: etcd-monitor diagnose
+              run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -27,7 +27,8 @@ tests:
                 Member 1 of c has raised the alarm NOSPACE. The database is full: its size is 2.25GiB, and its quota
                 2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster c was full.
-              command: etcd-monitor ctl repair nospace
+              command: etcd-monitor ctl --local repair nospace
+              run_on: the host of a member of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 
@@ -72,6 +73,7 @@ tests:
                 Prometheus cannot scrape m1 of five. The cluster would keep its quorum after one more failure.
               resolved: Member m1 of etcd cluster five was down.
               command: etcd-monitor diagnose
+              run_on: the host of m1 of five, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=five
           - exp_labels: {cluster: learner, instance: m1, severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -81,5 +83,6 @@ tests:
                 Prometheus cannot scrape m1 of learner. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster learner was down.
               command: etcd-monitor diagnose
+              run_on: the host of m1 of learner, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=learner

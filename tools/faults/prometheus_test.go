@@ -120,8 +120,9 @@ func (p *prometheus) serveTargets(exporters []string) string {
 
 // alert is a pending or firing alert.
 type alert struct {
-	Labels map[string]string `json:"labels"`
-	State  string            `json:"state"` // pending, firing
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	State       string            `json:"state"` // pending, firing
 }
 
 // name returns the alert's name with its severity.

@@ -166,6 +166,8 @@ type watch struct {
 	since time.Time // time of the fault
 	when  map[string]moments
 	now   map[string]string // state by name, at the last check
+	first []string          // the descriptions of the exporter's alerts that fired first
+	began time.Time         // when the earliest of them did
 }
 
 // moments are times since the fault; zero means never.
@@ -206,6 +208,7 @@ func (w *watch) note(list []alert) {
 		}
 		if a.State == "firing" && m.firing == 0 {
 			m.firing = after
+			w.noteFirst(a)
 		}
 		w.when[name] = m
 		if w.now[name] != "firing" {
@@ -214,11 +217,24 @@ func (w *watch) note(list []alert) {
 	}
 }
 
+// noteFirst keeps the alerts of one round of evaluations, in which the order of groups is chance. The caller holds mu.
+func (w *watch) noteFirst(a alert) {
+	if a.Labels["origin"] != "exporter" || a.Labels["severity"] == "none" || a.Labels["severity"] == "info" {
+		return
+	}
+	if w.first == nil {
+		w.began = time.Now()
+	}
+	if time.Since(w.began) <= interval {
+		w.first = append(w.first, a.Annotations["description"])
+	}
+}
+
 // start forgets everything before the fault, which begins now.
 func (w *watch) start() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.since, w.when = time.Now(), map[string]moments{}
+	w.since, w.when, w.first = time.Now(), map[string]moments{}, nil
 }
 
 // fired returns the alerts that have fired since start, by name.

@@ -114,6 +114,7 @@ func (s *scenario) run(t *testing.T) result {
 		r.wait(linger)
 	}
 	if os.Getenv("ETCD_MONITOR_FAULTS") != "" { // make test-integration has no time for it
+		r.sameCauseAsDiagnose()
 		r.wait(decided - time.Since(injected))
 		r.noWrongRemedy(s)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
@@ -70,7 +71,9 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	if s.has(k.follows...) {
 		add("", "")
 		for i := range s.Verdict.Members {
-			add(s.Verdict.Members[i].Label, "")
+			if m := &s.Verdict.Members[i]; m.Started && !cluster.IsFalse(m.Up) {
+				add(m.Label, "")
+			}
 		}
 	}
 

@@ -88,6 +88,7 @@ groups:
             The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -108,6 +109,7 @@ groups:
             {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. Act now. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -132,6 +134,7 @@ groups:
             At its current growth rate, the database of {{ $labels.«cluster:» }} reaches its quota in {{ $value | humanizeDuration }}. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -148,6 +151,7 @@ groups:
             The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take {{ $value | humanizePercentage }} of the database quota, without their old revisions.
           resolved: 'The database of etcd cluster {{ $labels.«cluster:» }} was filled by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -165,6 +169,7 @@ groups:
             There are {{ $value | printf "%.0f" }} more {{ $labels.resource }} in {{ $labels.«cluster:» }} than at the lowest point of the last day.
           resolved: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.«cluster:» }} was growing fast.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -181,6 +186,7 @@ groups:
             One in a hundred requests for a single object from the API server of {{ $labels.«cluster:» }} to etcd takes {{ $value | humanizeDuration }} or longer.
           resolved: 'The API server waited long for etcd cluster {{ $labels.«cluster:» }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -197,6 +203,7 @@ groups:
             {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. Before Kubernetes 1.28, this includes failures of admission webhooks.
           resolved: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -217,6 +224,7 @@ groups:
             {{ if $value -}} {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -247,7 +255,8 @@ groups:
           description: >-
             {{ if eq $labels.missing "quota" }}No quota is set for {{ $labels.«cluster:» }} in the rules {{- else if eq $labels.missing "requests" }}Prometheus has no metrics of requests to the API server {{- else }}The API server of {{ $labels.«cluster:» }} does not report this, or Prometheus drops it{{ end }}.
           resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} lacked an input: {{ $labels.missing }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /

@@ -98,9 +98,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has lost its quorum.'
           description: >-
-            No voting member of {{ $labels.«cluster:» }} can serve a linearizable read, so writes fail too{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}. Voting members up: {{ .Value | humanize }}{{ end }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_size{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}, needed for a quorum: {{ .Value | humanize }}{{ end }}{{ with printf "max by (member«keep:, LABEL») (last_over_time(etcd_monitor_member_up{«cluster:»=%q«keep:,LABEL=%q»}[3m])) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "member" }}, down: {{ range $i, $m := . }}{{ if $i }}, {{ end }}{{ .Labels.member }}{{ end }}{{ end }}.
+            No voting member of {{ $labels.«cluster:» }} can serve a linearizable read, so writes fail too{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}. Voting members up: {{ .Value | humanize }}{{ end }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_size{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}, needed for a quorum: {{ .Value | humanize }}{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -113,9 +114,10 @@ groups:
         annotations:
           summary: 'No member of etcd cluster {{ $labels.«cluster:» }} responds.'
           description: >-
-            etcd-monitor cannot reach any endpoint of {{ $labels.«cluster:» }}{{ with printf "count by (reason«keep:, LABEL») (group by (endpoint, reason«keep:, LABEL») (label_replace(last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\")))" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}: {{ .Value | humanize }}{{ end }}){{ end }}. Either the cluster is down, or the network between etcd-monitor and the cluster is.
+            etcd-monitor cannot reach any endpoint of {{ $labels.«cluster:» }}. It is unknown whether clients can. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -132,7 +134,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} was monitored before and is not any more. It was removed from the configuration, or its exporter is gone. No other alert can fire for this cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was not monitored.'
-          command: curl -s $MONITOR/metrics | grep '^etcd_monitor_cluster_up'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -152,9 +155,10 @@ groups:
         annotations:
           summary: 'Too few voting members of etcd cluster {{ $labels.«cluster:» }} are working.'
           description: >-
-            Only {{ $value | humanize }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }} of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.«cluster:» }} serve linearizable reads. {{ if printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m])) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+            Only {{ $value | humanize }}{{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }} of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.«cluster:» }} serve linearizable reads. {{ if printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m])) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='no_fault_tolerance'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Too few voting members of etcd cluster {{ $labels.«cluster:» }} were working.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -170,9 +174,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is cut off from its peers.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} responds to etcd-monitor but cannot serve linearizable reads: it sees no leader, or follows an outdated one. Clients connected to it cannot write. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} responds to etcd-monitor but cannot serve linearizable reads: it sees no leader, or follows an outdated one. Clients connected to it cannot write. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -186,11 +191,12 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'A network partition has cost etcd cluster {{ $labels.«cluster:» }} its quorum: {{ $labels.member }} is cut off.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
           description: >-
-            Enough members of {{ $labels.«cluster:» }} are up, but {{ $labels.member }} and others cannot reach each other. Neither side has a quorum, so all writes fail. Fix the network; do not restart members.
-          resolved: 'A network partition had cost etcd cluster {{ $labels.«cluster:» }} its quorum.'
-          command: etcd-monitor diagnose
+            Enough members of {{ $labels.«cluster:» }} are up, but {{ $labels.member }} and others form no quorum, so all writes fail. Do not restart members before you know why. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had no quorum, and members appeared to be cut off from their peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -208,9 +214,10 @@ groups:
         annotations:
           summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.«cluster:» }} has a quorum.'
           description: >-
-            One etcd-monitor sees a quorum in {{ $labels.«cluster:» }} and another does not. The network between their locations is partitioned, and clients on the wrong side cannot write.
+            One etcd-monitor sees a quorum in {{ $labels.«cluster:» }} and another does not. The network between their locations may be partitioned, and then clients on the wrong side cannot write.
           resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -223,9 +230,10 @@ groups:
         annotations:
           summary: 'Split brain: etcd cluster {{ $labels.«cluster:» }} has two active leaders.'
           description: >-
-            Two leaders of {{ $labels.«cluster:» }} serve linearizable reads at the same time. Both accept writes, so their data diverge with every write.
+            Two leaders of {{ $labels.«cluster:» }} serve linearizable reads at the same time. Both accept writes, so their data diverge with every write. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -238,9 +246,10 @@ groups:
         annotations:
           summary: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            {{ if $value -}} The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters {{- else }}Not all endpoints of {{ $labels.«cluster:» }} can be checked now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The endpoints configured as {{ $labels.«cluster:» }} report {{ $value | humanize }} different cluster IDs. Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters {{- else }}Not all endpoints of {{ $labels.«cluster:» }} can be checked now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_id_mismatch'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The endpoints of etcd cluster {{ $labels.«cluster:» }} belonged to different clusters.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -256,7 +265,8 @@ groups:
           description: >-
             Several etcd-monitors use the name {{ $labels.«cluster:» }}, but for {{ $value | humanize }} clusters with different IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
           resolved: 'Different clusters were monitored as etcd cluster {{ $labels.«cluster:» }}.'
-          command: curl -sS $MONITOR/metrics | grep member_info
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -276,9 +286,10 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            The leader of {{ $labels.«cluster:» }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+            The leader of {{ $labels.«cluster:» }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops writes for seconds. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='leader_flapping'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
-          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -297,9 +308,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is down.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} has not responded for more than three minutes{{ with printf "group by (endpoint, reason«keep:, LABEL») (label_replace(last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,member=%q}[3m]), \"endpoint\", \"$1\", \"exported_endpoint\", \"(.+)\"))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query | sortByLabel "endpoint" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.endpoint }}: {{ .Labels.reason }}{{ end }}){{ end }}. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has not responded for more than three minutes. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was down.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -319,9 +331,10 @@ groups:
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} does not respond.'
           description: >-
-            {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason«keep:, LABEL») (last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,exported_endpoint=%q}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known which member of {{ $labels.«cluster:» }} it belongs to. Either that member is down or never joined, or the address in the configuration is out of date. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason«keep:, LABEL») (last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,exported_endpoint=%q}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known which member of {{ $labels.«cluster:» }} it belongs to. Either that member is down or never joined, or the address in the configuration is out of date. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} did not respond.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -332,9 +345,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} keeps restarting.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour. It may run out of memory, or fail its liveness probe.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} restarted repeatedly.'
-          command: journalctl -u etcd --since=-2h | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -346,9 +360,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has a member that was added but never started.'
           description: >-
-            The member list of {{ $labels.«cluster:» }} has members that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            The member list of {{ $labels.«cluster:» }} has members that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had a member that was added but not started.'
-          command: etcdctl member list -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' member list -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -362,7 +377,8 @@ groups:
           description: >-
             {{ $labels.member }} of {{ $labels.«cluster:» }} has been a learner for an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was a learner for too long.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -378,7 +394,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} runs these versions (number of members):{{ range printf "count by (version«keep:, LABEL») (group by (member, version«keep:, LABEL») (last_over_time(etcd_monitor_member_info{«cluster:»=%q«keep:,LABEL=%q»,version!=\"\"}[3m])))" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "version" }} {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -392,7 +409,8 @@ groups:
           description: >-
             A downgrade of {{ $labels.«cluster:» }} was enabled, but neither completed nor cancelled. Until then, no upgrade takes effect, and new members can join only with the older version.
           resolved: 'A downgrade of etcd cluster {{ $labels.«cluster:» }} was pending.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -405,7 +423,8 @@ groups:
           description: >-
             Members of {{ $labels.«cluster:» }} were added, removed or promoted within the last 15 minutes.
           resolved: 'The membership of etcd cluster {{ $labels.«cluster:» }} changed.'
-          command: etcdctl member list -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' member list -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -421,9 +440,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is falling behind.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanize }} revisions behind the other members. Serializable reads from it return stale data, and it cannot take over if another member fails.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanize }} revisions behind the other members. Serializable reads from it return stale data, and it cannot take over if another member fails. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_lag',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was behind the others.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -437,9 +457,10 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           description: >-
-            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }} of {{ $labels.«cluster:» }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }} of {{ $labels.«cluster:» }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{«cluster:»=%q«keep:,LABEL=%q»}[1h]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='alarm_active',member=%q,subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.alarm $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
-          command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+          command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -451,9 +472,10 @@ groups:
         annotations:
           summary: 'The members of etcd cluster {{ $labels.«cluster:» }} hold different data.'
           description: >-
-            At the same revision, members of {{ $labels.«cluster:» }} have different hashes of their keys and values. What a client reads depends on the member it is connected to.
+            At the same revision, members of {{ $labels.«cluster:» }} have different hashes of their keys and values. What a client reads depends on the member it is connected to. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='data_inconsistent'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} held different data.'
-          command: etcd-monitor ctl repair corrupt --dry-run
+          command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -473,9 +495,10 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back.'
           description: >-
-            Within the last hour, {{ $labels.«cluster:» }} returned a lower revision than before: it was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            Within the last hour, {{ $labels.«cluster:» }} returned a lower revision than before: it was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_went_back'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back, and the alert has expired without checking the clients.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -487,9 +510,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} has other data than the rest.'
           description: >-
-            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.«cluster:» }}, although it has caught up with them. What a client reads depends on the member it is connected to.
+            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.«cluster:» }}, although it has caught up with them. What a client reads depends on the member it is connected to. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_data_differs',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had other data than its peers.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -504,7 +528,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
-          command: etcd-monitor ctl snapshot save now.db
+          command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -533,9 +558,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is close to its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_near_quota',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -553,9 +579,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            {{ if $value -}} The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The database of {{ $labels.member }} in {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_near_quota',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -567,9 +594,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is larger than the configured limit.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} is {{ $value | humanize1024 }}B, above the configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and defragmentations take.
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} is {{ $value | humanize1024 }}B, above the configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and defragmentations take. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_too_large',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was larger than the configured limit.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -582,7 +610,8 @@ groups:
           description: >-
             In the last backup of {{ $labels.«cluster:» }}, {{ $labels.resource }} and its old revisions took {{ $value | humanizePercentage }} of the database quota.
           resolved: 'The database of etcd cluster {{ $labels.«cluster:» }} was filled by {{ $labels.resource }}.'
-          command: etcd-monitor ctl census /var/lib/etcd-backup/NEWEST.db
+          command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -632,9 +661,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
-          command: etcd-monitor ctl census --live=30s
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -648,7 +678,8 @@ groups:
           description: >-
             Defragmenting {{ $labels.member }} in {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B, which counts towards the quota until then.
           resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -660,9 +691,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer being compacted.'
           description: >-
-            {{ $labels.«cluster:» }} added {{ $value | humanize }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            {{ $labels.«cluster:» }} added {{ $value | humanize }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was not being compacted.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -678,9 +710,10 @@ groups:
         annotations:
           summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}. It should have been renewed by now.
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}. It should have been renewed by now. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'A certificate of etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -703,9 +736,10 @@ groups:
         annotations:
           summary: 'A certificate of etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}. TLS connections fail with an expired certificate.
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}. TLS connections fail with an expired certificate. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'A certificate of etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -719,9 +753,10 @@ groups:
         annotations:
           summary: 'The last backup of etcd cluster {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }} old.'
           description: >-
-            The newest backup of {{ $labels.«cluster:» }} was taken {{ $value | humanizeDuration }} ago, longer than the configuration allows. Whatever takes them has stopped, or fails.
+            The newest backup of {{ $labels.«cluster:» }} was taken {{ $value | humanizeDuration }} ago, longer than the configuration allows. Whatever takes them has stopped, or fails. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_too_old'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The last backup of etcd cluster {{ $labels.«cluster:» }} was too old.'
-          command: curl -sS $MONITOR/metrics | grep _snapshot
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -733,9 +768,10 @@ groups:
         annotations:
           summary: 'No backup was found for etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            The configured location for backups of {{ $labels.«cluster:» }} is empty or cannot be read.
+            The configured location for backups of {{ $labels.«cluster:» }} is empty or cannot be read. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_never_taken'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had no known backup.'
-          command: etcd-monitor diagnose --config.file=monitor.yml --cluster=NAME
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -749,7 +785,8 @@ groups:
           description: >-
             There are backups of {{ $labels.«cluster:» }}, but none of the recent ones is known to have passed a test restore.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had no recent backup with a test restore.'
-          command: curl -sS $MONITOR/metrics | grep _snapshot
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -859,9 +896,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
           description: >-
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -878,9 +916,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} is slow or fails for many requests ({{ $labels.op }}).'
           description: >-
-            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_slo_burn'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.«cluster:» }} were slow or failed.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -895,9 +934,10 @@ groups:
         annotations:
           summary: 'Over hours, etcd cluster {{ $labels.«cluster:» }} has been slow or failed too often ({{ $labels.op }}).'
           description: >-
-            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of {{ $labels.«cluster:» }} failed or were too slow, on at least half of the members. The objective allows 0.1 %. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_slo_burn'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.«cluster:» }} were slow or failed.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -929,9 +969,10 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -958,9 +999,10 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
           description: >-
-            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -978,9 +1020,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} stalls repeatedly.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} stood still for seconds, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} stood still for seconds, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_stalling',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
-          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -992,9 +1035,10 @@ groups:
         annotations:
           summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
-          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1009,9 +1053,10 @@ groups:
         annotations:
           summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.«cluster:» }} is slow.'
           description: >-
-            The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1036,9 +1081,10 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.«cluster:» }} for minutes. The leader's disk cannot keep up with the write load, or there is no quorum.
+            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.«cluster:» }} for minutes. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_pending',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1051,9 +1097,10 @@ groups:
         annotations:
           summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.«cluster:» }} failed within five minutes, although the cluster has a quorum.
+            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.«cluster:» }} failed within five minutes, although the cluster has a quorum. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
-          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1068,9 +1115,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} cannot apply writes fast enough.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | humanize }} committed entries that it has not applied. At 5000 etcd rejects further proposals.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | humanize }} committed entries that it has not applied. At 5000 etcd rejects further proposals. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='apply_lag',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} did not apply writes fast enough.'
-          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1082,9 +1130,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow to apply requests.'
           description: >-
-            On {{ $labels.member }} of {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply. Large range requests and transactions are the usual cause; the member's log shows them.
+            On {{ $labels.member }} of {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply. The member's log shows them. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_applies',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
-          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1143,9 +1192,10 @@ groups:
         annotations:
           summary: 'Requests to etcd cluster {{ $labels.«cluster:» }} are failing: the error budget is burning fast.'
           description: >-
-            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 % {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='grpc_error_budget_burn'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1157,9 +1207,10 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_error_ratio\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_error_ratio\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='grpc_error_budget_burn'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1182,7 +1233,8 @@ groups:
           description: >-
             Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. The objective allows 0.1 %.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.«cluster:» }} failed.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1203,7 +1255,8 @@ groups:
           description: >-
             {{ $labels.member }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was running out of file descriptors.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1217,7 +1270,8 @@ groups:
           description: >-
             {{ $labels.member }} of {{ $labels.«cluster:» }} uses {{ $value | humanize1024 }}B of memory, above the configured limit. This includes the database, which is memory-mapped.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} used too much memory.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1231,9 +1285,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is short of CPU.'
           description: >-
-            {{ $labels.member }} of {{ $labels.«cluster:» }} uses {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            {{ $labels.member }} of {{ $labels.«cluster:» }} uses {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1245,9 +1300,10 @@ groups:
         annotations:
           summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.«cluster:» }} have been behind for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
+            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.«cluster:» }} have been behind for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='slow_watchers',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} did not keep up.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1261,7 +1317,8 @@ groups:
           description: >-
             {{ $labels.member }} of {{ $labels.«cluster:» }} has {{ $value | humanize }} watchers, more than twice as many as a day ago. Either a client leaks watchers, or there are many new clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} had many more watchers than a day before.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1278,7 +1335,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint every one of them, and a new leader has to take them all over.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcdctl lease list | head -1
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' lease list | head -1
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
@@ -1312,7 +1370,8 @@ groups:
           description: >-
             The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.«cluster:» }} missed the objective {{ $labels.slo }}{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo | query }}; the target is {{ .Value | humanize }}{{ end }}.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} missed its objective {{ $labels.slo }}.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1327,6 +1386,7 @@ groups:
             The benchmark {{ $labels.benchmark }} of {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration }} ago, more than twice its interval. A drop in performance would go unnoticed.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
+          run_on: a machine whose kubectl reaches the benchmark of {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1345,7 +1405,8 @@ groups:
           description: >-
             The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of {{ $labels.«cluster:» }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
           resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }}.'
-          command: curl -s http://pushgateway:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+          command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+          run_on: the host of the Pushgateway
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1441,7 +1502,8 @@ groups:
           description: >-
             Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only this exporter monitors could fail without an alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,«cluster:»!=%q«keep:,LABEL=%q»}" $labels.job $labels.instance $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "«cluster:»" }}. Not monitored now: {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.«cluster:» }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and others, {{ len . }} in total{{ end }}{{ end }}.
           resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,«cluster:»!=%q«keep:,LABEL=%q»}" $labels.job $labels.instance $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "«cluster:»" }}, so nothing monitored etcd cluster {{ (first .).Labels.«cluster:» }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
-          command: curl -sS $MONITOR/-/healthy
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1455,7 +1517,8 @@ groups:
           description: >-
             Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still monitored by another etcd-monitor.
           resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
-          command: curl -sS $MONITOR/-/healthy
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1469,7 +1532,8 @@ groups:
           description: >-
             Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of the target. If it monitors several clusters, one that works hides the failure of another.
           resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1484,6 +1548,7 @@ groups:
             The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use until etcd-monitor is restarted, which then fails.
           resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
           command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1498,7 +1563,8 @@ groups:
           description: >-
             The collector {{ $labels.collector }} fails for {{ $labels.«cluster:» }}. Alerts that need its metrics cannot fire.
           resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.«cluster:» }}.'
-          command: curl -s $MONITOR/metrics | grep -E 'quorum_unknown|collector_success.* 0|digest_error|rpc_permitted.* 0|member_unreachable'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1511,9 +1577,10 @@ groups:
         annotations:
           summary: 'It is unknown whether etcd cluster {{ $labels.«cluster:» }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            Members of {{ $labels.«cluster:» }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire.
+            Members of {{ $labels.«cluster:» }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'It was unknown whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1526,9 +1593,10 @@ groups:
         annotations:
           summary: 'It is no longer known whether etcd cluster {{ $labels.«cluster:» }} has a quorum.'
           description: >-
-            etcd-monitor could confirm the quorum of {{ $labels.«cluster:» }} before, and has not been able to for minutes{{ range printf "group by (reason«keep:, LABEL») (etcd_monitor_cluster_quorum_unknown{«cluster:»=%q«keep:,LABEL=%q»} == 1)" $labels.«cluster:»«keep: $labels.LABEL» | query | sortByLabel "reason" }} ({{ .Labels.reason }}){{ end }}. Clients may be unable to write, and EtcdQuorumLost would not fire.
+            etcd-monitor could confirm the quorum of {{ $labels.«cluster:» }} before, and has not been able to for minutes. Clients may be unable to write, and EtcdQuorumLost would not fire. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'It was unknown whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1543,7 +1611,8 @@ groups:
           description: >-
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers, memory and file descriptors cannot fire.
           resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1557,7 +1626,8 @@ groups:
           description: >-
             For at least 15 minutes, every round of checks of {{ $labels.«cluster:» }} has taken {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and alerts are delayed by as much.
           resolved: 'The checks of etcd cluster {{ $labels.«cluster:» }} were slow.'
-          command: curl -s $MONITOR/metrics | grep -E 'scrape_duration_seconds|member_(rtt_seconds|unreachable)'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1586,6 +1656,7 @@ groups:
             For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its database has failed. History waits in memory; when that is full, the oldest is lost.
           resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
           command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1598,7 +1669,8 @@ groups:
           description: >-
             etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
-          command: curl -s $MONITOR/metrics | grep -E 'etcd_monitor_storage_(up|queue_ratio|dropped_rows_total|errors_total)'
+          command: journalctl -u etcd-monitor | grep history | tail -3
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1614,6 +1686,7 @@ groups:
             {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps its history. Once the disk is full, no more history is stored.
           resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
           command: df -h /var/lib/etcd-monitor
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
@@ -1628,7 +1701,8 @@ groups:
           description: >-
             The conditions of the policy {{ $labels.policy }} hold for {{ $labels.«cluster:» }}. The page of the cluster shows the steps, and the command that carries them out.
           resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.«cluster:» }}.'
-          command: curl -s "$MONITOR/api/v1/clusters/NAME/remedies"
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1642,7 +1716,8 @@ groups:
           description: >-
             The last remedy of the policy {{ $labels.policy }} for {{ $labels.«cluster:» }} has failed. The page of the cluster shows why.
           resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.«cluster:» }}.'
-          command: curl -s "$MONITOR/api/v1/clusters/NAME/events?type=remedy_failed"
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1656,7 +1731,8 @@ groups:
           description: >-
             No other operation or remedy can start on {{ $labels.«cluster:» }}. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
           resolved: 'An operation held the lock of etcd cluster {{ $labels.«cluster:» }} for too long.'
-          command: curl -fsS "$MONITOR/api/v1/clusters/NAME/events?type=lock_left_behind"
+          command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1728,7 +1804,8 @@ groups:
           description: >-
             Prometheus has no {{ $labels.missing }} for {{ $labels.«cluster:» }}, although its collector is on. A filter probably drops it, with the rest of its family.
           resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} lacked the metric {{ $labels.missing }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1742,12 +1819,43 @@ groups:
           description: >-
             Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is known. Clusters that only this exporter monitors could fail without an alert.
           resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
   - name: etcd-monitor-causes
     rules:
+      - alert: EtcdFindingPersists
+        expr: |-
+          group by («cluster:», code, member«keep:, LABEL») (last_over_time(etcd_monitor_cluster_finding{
+            severity="warning",
+            code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+          }[3m])) unless on («cluster:», code, member«keep:, LABEL») (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on («cluster:»«keep:, LABEL») (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted",severity!="none"}
+                or ALERTS{alertname="EtcdMemberDown"} and on («cluster:», member«keep:, LABEL») etcd_monitor_member_unreachable{reason=~"tls.*"}
+              )
+              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+            unless on («cluster:», code, member«keep:, LABEL») ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
+          )
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.«cluster:» }} has the finding {{ $labels.code }}.'
+          description: >-
+            etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.«cluster:» }} for more than ten minutes. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='finding_persists',member=%q,subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.code $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} had the finding {{ $labels.code }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdFaultKnown
         expr: |-
           group by («cluster:», member, kind, alarm, fault_severity«keep:, LABEL») (label_replace(

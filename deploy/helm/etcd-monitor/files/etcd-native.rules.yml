@@ -63,6 +63,7 @@ groups:
             None of the voting members of {{ $labels.«cluster:» }} that can be scraped sees a leader, so there is no quorum. Writes and linearizable reads fail.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -91,9 +92,10 @@ groups:
         annotations:
           summary: 'No voting member of etcd cluster {{ $labels.«cluster:» }} can be scraped.'
           description: >-
-            Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last day, or still has them as targets, but none of them responds now. Either the cluster is down, or the network between Prometheus and the cluster is.
+            Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last day, or still has them as targets, but none of them responds now. It is unknown whether clients reach them.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -112,6 +114,7 @@ groups:
             Other members of {{ $labels.«cluster:» }} have a leader, but {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients connected to it cannot write. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberNoLeader\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -129,6 +132,7 @@ groups:
             Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }}. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberDown\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was down.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -144,7 +148,8 @@ groups:
           description: >-
             Members of {{ $labels.«cluster:» }} have a peer with the ID {{ $labels.server_id }} that is not a target of Prometheus. It was never started, or it runs unmonitored and could fail without an alert. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberMissing\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.«cluster:» }} was not being scraped.'
-          command: etcdctl member list -w table
+          command: etcd-monitor ctl --local member list -w table
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -178,6 +183,7 @@ groups:
             {{ if $value -}} {{ $value | humanize }} members of {{ $labels.«cluster:» }} have been leaders at the same time for more than a minute. If both accept writes, their data diverge {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -197,6 +203,7 @@ groups:
             {{ $value | humanize }} members that are scraped as {{ $labels.«cluster:» }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other has lost its leader.
           resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -222,9 +229,10 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            A member of {{ $labels.«cluster:» }} saw {{ $value | humanize }} leader changes within an hour. Each change stops writes for seconds. The usual causes are slow disks, CPU starvation and packet loss.
+            A member of {{ $labels.«cluster:» }} saw {{ $value | humanize }} leader changes within an hour. Each change stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -240,7 +248,8 @@ groups:
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has been a learner for more than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was a learner for too long.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -256,7 +265,8 @@ groups:
           description: >-
             Members of {{ $labels.«cluster:» }} have been running {{ $value | humanize }} different versions of etcd for more than 24 hours. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
-          command: etcdctl endpoint status --cluster -w table
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -270,9 +280,10 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} keeps restarting.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour. It may run out of memory, or fail its liveness probe.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -295,6 +306,7 @@ groups:
             The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a sync.
           resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -329,6 +341,7 @@ groups:
             {{ if $value -}} The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -363,6 +376,7 @@ groups:
             The disk of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} stood still for more than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -383,6 +397,7 @@ groups:
             The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -402,6 +417,7 @@ groups:
             The 99th percentile round-trip time from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -418,6 +434,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} sent {{ $value | humanize }} heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -434,6 +451,7 @@ groups:
             On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -451,6 +469,7 @@ groups:
             Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} waited too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
           resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -510,6 +529,7 @@ groups:
             The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -545,6 +565,7 @@ groups:
             {{ if $value -}} {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} are failing, and have been for long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -577,6 +598,7 @@ groups:
             Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. At this rate, the month's error budget (0.1 % of requests) is used up within days.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.«cluster:» }} failed.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -596,6 +618,7 @@ groups:
             At least {{ $value | humanize }} writes have been pending on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} for minutes: the leader cannot commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -614,6 +637,7 @@ groups:
             {{ $value | humanize }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -631,6 +655,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -647,6 +672,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has repeatedly failed to send a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -665,6 +691,7 @@ groups:
             The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -687,6 +714,7 @@ groups:
             {{ if $value -}} The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -749,7 +777,8 @@ groups:
           description: >-
             At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
-          command: etcd-monitor ctl census --live=30s
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -767,6 +796,7 @@ groups:
             Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B.
           resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -810,7 +840,8 @@ groups:
           description: >-
             Member {{ $labels.server_id }} of {{ $labels.«cluster:» }} has raised the alarm {{ $labels.alarm }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
-          command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+          command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl --local repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -828,6 +859,7 @@ groups:
             {{ $labels.«cluster:» }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had many more keys than a day before.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -852,7 +884,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
-          command: etcd-monitor ctl snapshot save now.db
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -868,7 +901,8 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcdctl lease list | head -1
+          command: etcd-monitor ctl --local lease list | head -1
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -901,6 +935,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was running out of file descriptors.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -918,6 +953,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} uses {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -934,6 +970,7 @@ groups:
             At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} have been behind for minutes. The member keeps their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} did not keep up.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -954,6 +991,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has {{ $value | humanize }} watchers, more than twice as many as a day ago.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had many more watchers than a day before.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -999,6 +1037,7 @@ groups:
             Within the last hour, the leader of {{ $labels.«cluster:» }} had a lower revision than before: the cluster was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1025,6 +1064,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in {{ $labels.«cluster:» }}, but has a lower revision. What a client reads depends on the member it is connected to.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had other data than its peers.'
           command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1092,7 +1132,8 @@ groups:
           description: >-
             Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.«cluster:» }}, although every healthy member exports it. A filter probably drops it, with the rest of its family.
           resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} lacked the metric {{ $labels.missing }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1112,7 +1153,8 @@ groups:
           description: >-
             Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address, scheme or certificate is probably wrong. If it is a member of {{ $labels.«cluster:» }}, it could fail without an alert.
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcd-monitor check prometheus URL
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
