@@ -225,6 +225,12 @@ func (h *KeyHistory) beginning(level int64) KeyCount {
 	for i > 0 && h.recent[i-1].Keys > h.recent[i].Keys && h.recent[i-1].Keys <= 2*level {
 		i--
 	}
+
+	// etcd does not read its two metrics at one moment, so a count may have the keys from before a deletion
+	// and the revision of that deletion. Whoever undeletes from that revision would miss those keys.
+	if i > 0 && h.recent[i].Revision == h.recent[i+1].Revision {
+		i--
+	}
 	return h.recent[i]
 }
 

@@ -78,6 +78,8 @@ func TestKeyFalls(t *testing.T) {
 		{"a namespace, in two minutes", decline(0, 60, 12), []string{"5000@10 4460@550", "5000@10 4280@730 in all"}},
 		{"a slow decline", decline(minute, 30, 100), nil},
 		{"two deletions", []keyStep{usual, allKeys(2*minute, 4000, 11), allKeys(hour, 3000, 12)}, []string{"5000@10 4000@11", "4000@11 3000@12"}},
+		{"metrics that were read during the deletion", []keyStep{usual, allKeys(0, 5000, 11), allKeys(0, 3000, 11)}, []string{"5000@10 3000@11"}},
+		{"and a second deletion", []keyStep{usual, allKeys(0, 5000, 11), allKeys(0, 4950, 11), allKeys(0, 3000, 12)}, []string{"5000@10 3000@12"}},
 		{"after some growth", []keyStep{usual, allKeys(minute, 5200, 20), allKeys(0, 5100, 30), allKeys(0, 4000, 40)}, []string{"5200@20 4000@40"}},
 
 		{"a benchmark", []keyStep{usual, allKeys(minute, 900_000, 20), allKeys(0, 400_000, 30), allKeys(2*hour, 5000, 40)}, nil},
