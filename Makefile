@@ -92,7 +92,9 @@ check: ## formatting, vet, and make test without real etcd
 
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
 	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
-tier = $(TESTRUN) -tier $(1) -run '$(value RUN)' -results .build/tests-$(1).txt
+# These wait for minutes. If they began late, a tier would end with idle processors.
+LONG = ^Test(Kubernetes|Node|TwoSitesWithTheirLabels|WatchingCostsNoProposal)$$
+tier = $(TESTRUN) -tier $(1) -first '$(LONG)' -run '$(value RUN)' -results .build/tests-$(1).txt
 # For targets that choose their tests by name.
 ALL_TIERS = ETCDTEST_TIER=all
 
@@ -129,9 +131,13 @@ KUBERNETES_RELEASE ?=
 KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(tools/build.sh operator-crds); \
 	ETCD_MONITOR_KUBERNETES="$$kubernetes" ETCD_MONITOR_OPERATOR_CRDS="$$crds"
 
-.PHONY: test-kubernetes manifests
+.PHONY: test-kubernetes test-operator manifests
 test-kubernetes: test-programs ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
 	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./deploy -- -vet off
+
+test-operator: test-programs ## the guide for Kubernetes on the real Prometheus Operator: ten minutes, after its build; takes KUBERNETES_RELEASE
+	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
+	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./deploy
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
 	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./deploy -update
@@ -144,6 +150,7 @@ rule-tools: # the programs that the tests of rules and dashboards run
 tools: rule-tools etcd-versions # the programs that tests run
 	@for t in alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
+	@tools/debian.sh || echo "*** NO PACKAGES OF DEBIAN 12: the guide will not be tested on a server ***" >&2
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
 	@tools/timescale.sh || echo "*** NO TIMESCALEDB: writing history to it will not be tested ***" >&2
 

@@ -40,18 +40,27 @@ var layouts = []layout{
 	}},
 }
 
+// longFiles have hours or days of samples, and take nearly half of the time.
+var longFiles = regexp.MustCompile(`_(quiet|planned|days|slowly|slowburn)\.yml$`)
+
 func TestRulesInOtherLayouts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	inLayouts(t, layouts...)
+	inLayouts(t, func(file string) bool { return !longFiles.MatchString(file) }, layouts...)
+}
+
+func TestSoakRulesInOtherLayouts(t *testing.T) {
+	suite.Soak(t, "takes minutes")
+	inLayouts(t, longFiles.MatchString, layouts...)
 }
 
 func TestSoakRulesWithNativeHistograms(t *testing.T) {
 	suite.Soak(t, "takes minutes")
-	inLayouts(t, layout{"converted", "*.yml", 300, asConverted.store, nil}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
+	inLayouts(t, func(string) bool { return true },
+		layout{"converted", "*.yml", 300, asConverted.store, nil}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
 }
 
-func inLayouts(t *testing.T, all ...layout) {
+func inLayouts(t *testing.T, chosen func(file string) bool, all ...layout) {
 	t.Helper()
 	rules := bundled(t)
 	for _, l := range all {
@@ -60,7 +69,7 @@ func inLayouts(t *testing.T, all ...layout) {
 			original := read(t, file)
 			text, n := l.relabel(original)
 			changed += n
-			if n == 0 || l.except[filepath.Base(file)] {
+			if n == 0 || !chosen(file) || l.except[filepath.Base(file)] {
 				continue
 			}
 			text = different(original, text)

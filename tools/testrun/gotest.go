@@ -102,6 +102,9 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 			cmd.Dir = p.Dir
 			cmd.Env = append(cmd.Environ(), suite.TierVariable+"="+g.tier)
 			place[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
+			if g.first.MatchString(names[0]) {
+				place[cmd] = -1
+			}
 			runs = append(runs, cmd)
 		}
 		g.report.expect(p.ImportPath, tests)

@@ -36,7 +36,7 @@ func main() {
 
 type options struct {
 	tier                string
-	only                regexp.Regexp
+	only, first         regexp.Regexp
 	processes           int
 	apart, verbose      bool
 	timeout             time.Duration
@@ -53,6 +53,7 @@ func parse(args []string) (*options, error) {
 	flags := flag.NewFlagSet("testrun", flag.ContinueOnError)
 	flags.StringVar(&o.tier, "tier", "", "run the tests of this tier, and no others; the flags of go test then only compile them")
 	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, only the tests whose names match this `expression`")
+	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
 	flags.IntVar(&o.processes, "p", 1, "with -tier, how many processes run at a time")
 	flags.BoolVar(&o.apart, "apart", false, "with -tier, one process for each test instead of each package")
 	flags.DurationVar(&o.timeout, "timeout", 20*time.Minute, "the timeout of one process")
