@@ -48,6 +48,8 @@ type Options struct {
 	Quotas Quotas
 	// StatusPage is the URL at which people reach etcd-monitor, "" if it is unknown.
 	StatusPage string
+	// ConfigFile is the path of the exporter's configuration on its host, for the commands of alerts.
+	ConfigFile string
 	// NoHelpers leaves out the alerts of severity none, for an Alertmanager that has no route to discard them.
 	NoHelpers bool
 	// Watchdog keeps the dead man's switch in spite of NoHelpers, because it has a receiver.
@@ -70,6 +72,9 @@ func Render(name string, o Options) ([]byte, error) {
 		return nil, err
 	}
 
+	if o.ConfigFile != "" {
+		text = withConfigFile(text, o.ConfigFile)
+	}
 	text, err = o.Links.replace(text)
 	if err != nil || len(o.Quotas) == 0 {
 		return text, err

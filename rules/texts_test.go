@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
 // alertsForPeople returns the alerting rules of all files, without those that only mute others.
@@ -27,24 +25,6 @@ func TestResolutionsAreInThePast(t *testing.T) {
 		}
 		if !ofNoCluster.MatchString(r.Alert) && !strings.Contains(text, "etcd cluster {{ $labels.cluster }}") {
 			t.Errorf("%s: %q does not name the cluster", r.Alert, text)
-		}
-	}
-}
-
-// People paste the command into a shell, so a label may choose it, but not be part of it.
-// TestCommandsOfAlerts in cmd/etcd-monitor parses the commands.
-func TestCommandsAreThoseOfTheRunbooks(t *testing.T) {
-	const overview = "etcd-monitor diagnose" // The introduction to the runbooks begins with it.
-	code := regexp.MustCompile("(?s)```.*?```|`[^`]+`")
-	for _, r := range alertsForPeople(t) {
-		runbook := read(t, "../docs/runbooks/"+docs.RunbookName(r.Alert)+".md")
-		commands := strings.Join(code.FindAllString(runbook, -1), "\n")
-
-		for command := range strings.SplitSeq(either.ReplaceAllString(r.Annotations["command"], "$1\n$2"), "\n") {
-			known := strings.Contains(commands, command) || command == overview && r.Labels["origin"] != "apiserver"
-			if !known || command == "" || strings.Contains(command, "{{") {
-				t.Errorf("%s: %q is not a command of its runbook", r.Alert, command)
-			}
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	f.settings.Warn(stderr, unusedThresholds()...)
 	file, err := f.settings.use(ctx, stderr, clusterSections...)
 	if err != nil {
-		return err
+		return cli.WrongHost(err, f.settings.file, f.cluster)
 	}
 
 	file, hosts := f.settings.lookAtHost(ctx, file)

@@ -9,12 +9,11 @@ import (
 // TestCommandsOfAlerts: the command in an alert is complete, and its program accepts it.
 func TestCommandsOfAlerts(t *testing.T) {
 	f, p := newLineFinder(), newLineParser(t)
-	annotation, branch := regexp.MustCompile(`(?m)^ +command: (?:'(.*)'|(.*))$`), regexp.MustCompile(`\{\{.*?\}\}`)
 
 	var lines []shownLine
 	for _, file := range productFiles(t, regexp.MustCompile(`^rules/.*\.rules\.yml$`)) {
-		for _, m := range annotation.FindAllStringSubmatch(fileText(t, filepath.Join(repo, file)), -1) {
-			lines = append(lines, f.inScript(block{where: file, text: branch.ReplaceAllString(m[1]+m[2], "\n")})...)
+		for _, line := range alertCommands(t, fileText(t, filepath.Join(repo, file)), "prod") {
+			lines = append(lines, f.inScript(block{where: file, text: line})...)
 		}
 	}
 

@@ -60,6 +60,9 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
 			"set api.external_url or --web.external-url if it has another address\n", cli.WarningPrefix, b.Exporter)
 	}
+	if b.HasChannels() {
+		warnOfConsole(stderr, b.Config, b.Exporter)
+	}
 	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", display.Count(len(files), "file"), b.Dir, instructions)
 	return err
 }
@@ -76,7 +79,11 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Config, err = r.settings.use(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
 		return b, err
 	}
-	if b.Rules, err = r.rules.options(b.Config); err != nil {
+	configFile, err := filepath.Abs(r.settings.file)
+	if err != nil {
+		return b, err
+	}
+	if b.Rules, err = r.rules.options(b.Config, configFile); err != nil {
 		return b, err
 	}
 	if b.Exporter, err = exporterURL(b.Config); err != nil {

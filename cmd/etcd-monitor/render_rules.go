@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -32,8 +34,8 @@ func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
 	return f
 }
 
-// options combines the flags with the configuration.
-func (f ruleFlags) options(c *config.File) (rules.Options, error) {
+// options combines the flags with the configuration, which was read from path.
+func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	quotas, err := rules.ParseQuotas(*f.quotas)
 	if err != nil {
 		return rules.Options{}, cli.UsageError(fmt.Errorf("--quota: %w", err))
@@ -45,6 +47,12 @@ func (f ruleFlags) options(c *config.File) (rules.Options, error) {
 	}
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
+	}
+
+	// A pipe, a path in somebody's checkout and a file without clusters are of no use in the command of an alert.
+	lasting := filepath.IsAbs(path) && !strings.HasPrefix(path, "/dev/")
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && lasting && c.NamesEndpoints() {
+		o.ConfigFile = path
 	}
 	return o, nil
 }
@@ -64,7 +72,7 @@ func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, r
 			return nil, err
 		}
 
-		o, err := flags.options(c)
+		o, err := flags.options(c, s.file)
 		switch {
 		case err != nil:
 			return nil, err

@@ -119,7 +119,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 			fmt.Fprint(t.stderr, comment("etcd-monitor: "+found))
 		}
 	}
-	return t.loaded, err
+	return t.loaded, cli.WrongHost(err, t.file, t.name)
 }
 
 // configured returns the cluster as configured, with the login for the command.

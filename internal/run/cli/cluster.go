@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -42,7 +44,21 @@ func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, erro
 	if name == "" {
 		return config.Cluster{}, fmt.Errorf("--cluster is required, because the configuration has several clusters: %s", strings.Join(names, ", "))
 	}
-	return config.Cluster{}, fmt.Errorf("--cluster: there is no cluster %q, use one of %s", name, strings.Join(names, ", "))
+	return config.Cluster{}, fmt.Errorf("--cluster: there is no cluster %q, use one of %s, or run this on the host of its exporter",
+		name, strings.Join(names, ", "))
+}
+
+// WrongHost explains an error of LoadConfig if the file that should have the named cluster does not exist.
+// The command of an alert names both, and may be pasted anywhere.
+func WrongHost(err error, file, name string) error {
+	if err == nil || file == "" || name == "" {
+		return err
+	}
+	if _, missing := os.Stat(file); !errors.Is(missing, fs.ErrNotExist) {
+		return err
+	}
+	return fmt.Errorf("%s: no such file or directory, so this host does not know the cluster %q: "+
+		"run this on the host of its exporter, with the configuration file or the flags that the exporter has", file, name)
 }
 
 // WithEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"text/template"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// alertCommands returns the commands that the alerts of a rule file have for a cluster.
+func alertCommands(t *testing.T, ruleFile, cluster string) (commands []string) {
+	t.Helper()
+	var file struct {
+		Groups []struct {
+			Rules []struct{ Annotations map[string]string }
+		}
+	}
+	etcdtest.OK(t, yaml.Unmarshal([]byte(ruleFile), &file))
+
+	functions := template.FuncMap{"reReplaceAll": func(pattern, replacement, text string) string {
+		return regexp.MustCompile(pattern).ReplaceAllString(text, replacement)
+	}}
+	for _, group := range file.Groups {
+		for _, r := range group.Rules {
+			parsed, err := template.New("").Funcs(functions).Parse("{{ $labels := . }}" + r.Annotations["command"])
+			etcdtest.OK(t, err)
+			var line strings.Builder
+			etcdtest.OK(t, parsed.Execute(&line, map[string]string{"cluster": cluster, "alarm": "NOSPACE"}))
+			if line.Len() > 0 {
+				commands = append(commands, line.String())
+			}
+		}
+	}
+	return commands
+}
+
+// commandsForCluster returns the different commands of a rule file that talk to etcd.
+func commandsForCluster(t *testing.T, ruleFile, cluster string) []string {
+	t.Helper()
+	toEtcd := regexp.MustCompile(`^(etcdctl|etcd-monitor (diagnose|ctl))`)
+	all := slices.DeleteFunc(alertCommands(t, ruleFile, cluster), func(line string) bool { return !toEtcd.MatchString(line) })
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) < 8 {
+		t.Fatalf("only %q", all)
+	}
+	return all
+}
+
+func TestCommandsOfAlertsNeedNothingFilledIn(t *testing.T) {
+	unfilled := regexp.MustCompile(`\$[{A-Za-z_]|\b[A-Z]{3,}\b`)
+	for _, name := range rules.Names {
+		for _, line := range alertCommands(t, fileText(t, filepath.Join(repo, "rules", rules.FileName(name))), "prod") {
+			if unfilled.MatchString(line) {
+				t.Errorf("%s has a variable or a placeholder", line)
+			}
+		}
+	}
+}
+
+func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
+	for _, name := range []string{"prod", `it's "$(echo x)" \ #: {{ . }}`, "'; echo `echo x` '", "-ü *"} {
+		text, err := rules.Render(rules.Exporter, rules.Options{ConfigFile: "/" + name, StatusPage: "http://127.0.0.1"})
+		etcdtest.OK(t, err)
+
+		for _, line := range commandsForCluster(t, string(text), name) {
+			out, err := suite.Command(t, "bash", "-uc", `etcd-monitor() { printf '<%s>' "$@"; }; `+line).CombinedOutput()
+			if want := "<--config.file=/" + name + "><--cluster=" + name + ">"; err != nil || !strings.Contains(string(out), want) {
+				t.Errorf("%s has the arguments %s, want %s: %v", line, out, want, err)
+			}
+		}
+	}
+}
+
+// Each command works with the exporter's configuration, and refuses without it, although an etcd answers.
+func TestCommandsOfAlertsReachOnlyTheirCluster(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	program, endpoint := buildtest.Program(t, buildtest.Exporter), etcdtest.New(t, etcdtest.Options{}).Member(0).ClientURL()
+	file := filepath.Join(t.TempDir(), "my monitor.yml")
+	configure := func(name string) {
+		text := "clusters: [{name: first, endpoints: ['127.0.0.1:1']}, {name: " + name + ", endpoints: ['" + endpoint + "']}]"
+		etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
+	}
+	paste := func(line string) (string, int) {
+		line = strings.Replace(line, "--live=30s", "--live=2s", 1)
+		cmd := suite.Command(t, "bash", "-o", "pipefail", "-uc", `etcd-monitor() { "$0" "$@"; }; `+line, program)
+		cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "ETCDCTL_ENDPOINTS="+endpoint)
+		out, _ := cmd.CombinedOutput() // The exit code tells.
+		return string(out), cmd.ProcessState.ExitCode()
+	}
+
+	configure("default")
+	_, rendered, _ := command(t, "render", "rules", "--config.file="+file)
+	lines := commandsForCluster(t, rendered, "default")
+	for _, line := range lines {
+		if out, code := paste(line); code != 0 && code != exitDegraded { // A busy machine makes the member slow.
+			t.Errorf("%s: exit code %d: %s", line, code, out)
+		}
+	}
+
+	refused := func(where string) {
+		for _, line := range lines {
+			if out, code := paste(line); code == 0 || !strings.Contains(out, "run this on the host of its exporter") {
+				t.Errorf("%s %s: exit code %d: %s", line, where, code, out)
+			}
+		}
+	}
+	configure("other")
+	refused("on the host of another exporter")
+	etcdtest.OK(t, os.Remove(file))
+	refused("on a host without a configuration")
+}

@@ -1,0 +1,36 @@
+{{/* Changes the alerts in .groups so that the commands for the exporter's host run in a pod of this release. */}}
+{{- define "etcd-monitor.commandsInPods" -}}
+{{- $place := include "etcd-monitor.place" .root | fromYaml }}
+{{- $workload := print (ternary "deployment/" "daemonset/" (empty $place)) (include "etcd-monitor.name" .root) }}
+{{- range .groups }}{{ range .rules }}
+{{- if hasPrefix "the exporter's host" (dig "annotations" "run_on" "" .) }}
+{{- include "etcd-monitor.commandInPod" (dict "root" $.root "workload" $workload "annotations" .annotations) }}
+{{- end }}
+{{- end }}{{ end }}
+{{- end }}
+
+{{/* The pods know their configuration file from a variable. */}}
+{{- define "etcd-monitor.commandInPod" -}}
+{{- $command := .annotations.command | replace " --config.file=/etc/etcd-monitor/etcd-monitor.yml" "" }}
+{{- $kubectl := print "kubectl -n " .root.Release.Namespace }}
+{{- $place := "a machine whose kubectl reaches the exporter" }}
+
+{{- if hasPrefix "journalctl " $command }}
+{{- $command = replace "journalctl -u etcd-monitor" (print $kubectl " logs " .workload) $command }}
+{{- else if hasPrefix "df " $command }}
+{{- /* The image has no other program than ours. */}}
+{{- $command = print $kubectl " get persistentvolumeclaims" }}
+{{- else if hasPrefix "etcd-monitor check config " $command }}
+{{- $command = print $kubectl " logs " .workload " | grep -i config | tail -3" }}
+{{- else }}
+{{- /* A repair asks before it acts, and a file in the pod would be lost with it. */}}
+{{- $exec := ternary " exec -it " " exec " (contains "repair nospace" $command) }}
+{{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save now\.db(.*)` $command "save -${1} > now.db") }}
+{{- if hasPrefix "daemonset/" .workload }}
+{{- $place = print $place " (if the API server is down: in the container etcd-monitor of a control-plane node, with crictl exec)" }}
+{{- end }}
+{{- end }}
+
+{{- $_ := set .annotations "command" $command }}
+{{- $_ = set .annotations "run_on" $place }}
+{{- end }}
