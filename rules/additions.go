@@ -47,13 +47,16 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 
 	for _, receiver := range items(get(top, "receivers")) {
 		set(receiver, "name", prefix+text(receiver, "name"))
+		for _, email := range items(get(receiver, "email_configs")) {
+			set(email, "require_tls", true) // The other file may have changed this default.
+		}
 		inheritGlobal(get(top, "global"), "smtp_", get(receiver, "email_configs"))
 		inheritGlobal(get(top, "global"), "slack_", get(receiver, "slack_configs"))
 	}
 
 	additions := mapping("route", mapping("routes", sequence(route)), "receivers", get(top, "receivers"),
 		"inhibit_rules", get(top, "inhibit_rules"), "templates", list(templates))
-	additions.HeadComment = additionsPreface
+	additions.HeadComment = withRequirements(additionsPreface, d.Requirements)
 	return dump(additions)
 }
 

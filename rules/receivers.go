@@ -89,6 +89,12 @@ func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
 	return made
 }
 
+// authorization splits a header for which Alertmanager has the setting of that name.
+func authorization(name string, value config.Secret) (kind, credentials string, ok bool) {
+	kind, credentials, ok = strings.Cut(value.Reveal(), " ")
+	return kind, credentials, ok && strings.EqualFold(name, "authorization")
+}
+
 // headers returns the HTTP headers for the webhook, nil if there are none.
 func (r *renderer) headers() *yaml.Node {
 	h := r.alerts.Webhook.Headers
@@ -98,7 +104,7 @@ func (r *renderer) headers() *yaml.Node {
 	out, others := mapping(), mapping()
 	for _, name := range slices.Sorted(maps.Keys(h)) {
 		key := "alerts.webhook.headers." + name
-		if kind, credentials, ok := strings.Cut(h[name].Reveal(), " "); strings.EqualFold(name, "authorization") && ok {
+		if kind, credentials, ok := authorization(name, h[name]); ok {
 			file := r.file("", key, "webhook_credentials", config.Secret(credentials))
 			set(out, "authorization", mapping("type", kind, "credentials_file", file))
 			continue

@@ -63,6 +63,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		fmt.Fprintf(stderr, "%sAlertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n",
 			cli.WarningPrefix, exporter)
 	}
+	warnOfConsole(stderr, c, exporter)
 
 	if r.out == "" {
 		_, err = stdout.Write(d.Config)
@@ -78,6 +79,9 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	}
 	fmt.Fprintf(stdout, "SUCCESS: %s, %s, %s\n", filepath.Join(r.out, "alertmanager.yml"),
 		display.Count(len(files)-1-len(d.Secrets), "template"), display.Count(len(d.Secrets), "secret"))
+	for _, sentence := range d.Requirements {
+		fmt.Fprintln(stdout, sentence)
+	}
 	return nil
 }
 
@@ -106,6 +110,18 @@ func delivery(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir st
 			"enable Slack, e-mail or the webhook, or set alerts.routes.%[2]s\n", cli.WarningPrefix, severity)
 	}
 	return d, err
+}
+
+// warnOfConsole warns if the exporter would reject what Alertmanager sends for its log, which shows only in that of Alertmanager.
+func warnOfConsole(stderr io.Writer, c *config.File, exporter *url.URL) {
+	console, host := c.Alerts().Console, exporter.Hostname()
+	local := host == "localhost" || net.ParseIP(host).IsLoopback()
+	if !console.Enabled || console.TokenFile != "" || local {
+		return
+	}
+
+	fmt.Fprintf(stderr, "%setcd-monitor will reject the alerts that Alertmanager sends for its log, because they have no token: "+
+		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 
 // unroutedSeverities returns the severities that by default reach no person, although PagerDuty is

@@ -52,6 +52,12 @@ func (r rendered) read(t *testing.T, name string) string {
 	return string(text)
 }
 
+// withMembers returns the printed lines for Prometheus, with the job for the members and further ones.
+func (r rendered) withMembers(t *testing.T, jobs ...string) string {
+	t.Helper()
+	return strings.Replace(r.steps[0], "scrape_configs:\n", r.read(t, "prometheus/scrape-members.yml")+strings.Join(jobs, ""), 1)
+}
+
 // existingAlertmanager returns the file of an Alertmanager that had a route of its own, with the additions.
 func (r rendered) existingAlertmanager(t *testing.T) string {
 	t.Helper()
@@ -107,7 +113,7 @@ prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: j
 	indented := func(name string) string { return "\n    " + strings.ReplaceAll(r.read(t, name), "\n", "\n    ") + "\n" }
 
 	file := filepath.Join(t.TempDir(), "prometheus.yml")
-	write(t, file, r.steps[0]+r.read(t, "prometheus/scrape-members.yml")+"  - job_name: federate"+indented("prometheus/federate.yml")+
+	write(t, file, r.withMembers(t, "  - job_name: federate"+indented("prometheus/federate.yml"))+
 		"remote_write:\n  - url: http://127.0.0.1:1"+indented("prometheus/remote-write.yml"))
 	contains(t, runTool(t, "promtool", "check", "config", "--lint-fatal", file), []string{"3 rule files found"}, nil)
 	contains(t, r.read(t, "prometheus/scrape.yml"), []string{"https", `"/monitor/metrics"`, `"team": "a \"b\": c"`}, nil)
@@ -182,6 +188,26 @@ func TestRenderWithoutHelperAlerts(t *testing.T) {
 		// A route for the severity none would take the watchdog from the site's own route.
 		if additions := mappingOf(t, r.read(t, "alertmanager/additions.yml")); c.alerts == "" && len(additions) != 1 {
 			t.Errorf("with %+v, want only inhibition rules in %v", c, additions)
+		}
+	}
+}
+
+func TestRenderWarnsOfARejectedConsole(t *testing.T) {
+	t.Parallel()
+	const remote = "api: {external_url: 'http://monitor.example.com'}\n"
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "token"), "0123456789abcdef0123456789abcdef")
+
+	for configuration, want := range map[string]bool{
+		remote: true,
+		remote + "alertmanager: {webhook_token_file: token}": false,
+		remote + "alerts: {console: {enabled: false}}":       false,
+		"api: {external_url: 'http://[::1]:8080'}":           false,
+	} {
+		write(t, filepath.Join(dir, "monitor.yml"), configuration)
+		code, _, stderr := command(t, "render", "alertmanager", "--config.file="+filepath.Join(dir, "monitor.yml"))
+		if code != cli.ExitOK || strings.Contains(stderr, "will reject") != want {
+			t.Errorf("%s: exit %d\n%s", configuration, code, stderr)
 		}
 	}
 }

@@ -112,7 +112,11 @@ func Alertmanager(d *rules.Delivery, site promql.Site) ([]File, error) {
 		files = append(files, File{Name: "templates/" + name, Text: text})
 	}
 	for name, secret := range d.Secrets {
-		files = append(files, File{Name: "secrets/" + filepath.Base(name), Text: []byte(secret.Reveal() + "\n"), Secret: true})
+		text := secret.Reveal()
+		if filepath.Base(name) != "smtp_password" { // Before 0.27, Alertmanager takes the newline for a part of it.
+			text += "\n"
+		}
+		files = append(files, File{Name: "secrets/" + filepath.Base(name), Text: []byte(text), Secret: true})
 	}
 	return files, nil
 }

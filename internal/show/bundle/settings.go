@@ -3,11 +3,13 @@ package bundle
 import (
 	"bytes"
 	_ "embed"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"text/template"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
 )
@@ -40,7 +42,11 @@ func (b Bundle) settings() ([]File, error) {
 // Instructions returns what to add to an existing Prometheus, Alertmanager and Grafana. check is the
 // command that tells whether that has worked.
 func (b Bundle) Instructions(check string) ([]byte, error) {
-	return execute("instructions", data{Bundle: b, Check: check})
+	job, err := execute("job", data{Bundle: b})
+	if err != nil {
+		return nil, err
+	}
+	return execute("instructions", data{Bundle: b, Check: check, Job: strings.Split(string(job), "\n")})
 }
 
 // data is what the templates read.
@@ -49,6 +55,7 @@ type data struct {
 
 	Series []string
 	Check  string
+	Job    []string // the lines of the scrape job
 }
 
 func execute(name string, d data) ([]byte, error) {
@@ -67,6 +74,14 @@ func (d data) Route(name string) string { return strings.TrimSuffix(d.Exporter.P
 
 // NeedsLogin reports whether the exporter refuses a Prometheus without credentials.
 func (d data) NeedsLogin() bool { return d.Config.Access().Reading != config.Everybody }
+
+// SecretsDir returns where Alertmanager finds the secrets of the bundle, quoted for a shell, or "" if it has none.
+func (d data) SecretsDir() string {
+	for file := range d.Delivery.Secrets {
+		return display.ShellQuote(filepath.Dir(file))
+	}
+	return ""
+}
 
 // TargetLabels returns the kept labels on which all clusters agree. On the target, they also reach the
 // alerts about the exporter itself, which have no cluster to take them from.

@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Unpacks Debian 12's Prometheus, Alertmanager and Pushgateway into a cache outside the tree,
+# and prints that directory. They are the oldest versions that the manual names. Nothing is installed.
+#
+# Needs apt-get, and on another system than Debian 12 also the package debian-archive-keyring.
+set -euo pipefail
+
+cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/etcd-monitor/tools}
+root=$cache/debian-$(git hash-object "${BASH_SOURCE[0]}" | cut -c1-12)
+packages=(prometheus prometheus-alertmanager prometheus-pushgateway)
+
+download() {
+  local apt=(apt-get -qq -o Acquire::Retries=3 -o "APT::Sandbox::User=$(id -un)")
+  if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
+    echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bookworm main' >sources.list
+    apt+=(-o "Dir::Etc::SourceList=$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null)
+  elif "${apt[@]}" download "${packages[@]}" 2>/dev/null; then
+    return
+  fi
+
+  # The machine's package lists are missing, old or of another system. Private ones need no root.
+  apt+=(-o "Dir::State::Lists=$PWD/lists" -o "Dir::Cache=$PWD")
+  rm -f ./*.deb
+  mkdir -p lists/partial
+  "${apt[@]}" update || true # A source that fails may be one that has none of these packages.
+  "${apt[@]}" download "${packages[@]}"
+}
+
+unpack() {
+  for file in prometheus*.deb; do
+    dpkg-deb --extract "$file" root
+  done
+
+  # Tests copy the directory over a system in which /lib is a link.
+  cp -a root/lib root/usr
+  rm -r root/lib
+}
+
+if [[ ! -d $root ]]; then
+  command -v apt-get >/dev/null || { echo "tools: debian: apt-get is not installed" >&2 && exit 1; }
+  echo "tools: debian: downloading ${packages[*]}" >&2
+  mkdir -p "$cache"
+  work=$(mktemp -d "$cache/.debian.XXXXXX")
+  trap 'rm -rf "$work"' EXIT
+  (
+    cd "$work"
+    download
+    unpack
+  ) >&2
+  # The rename is atomic. It fails if a concurrent run was faster.
+  mv -T "$work/root" "$root" 2>/dev/null || [[ -d $root ]]
+fi
+echo "$root"
