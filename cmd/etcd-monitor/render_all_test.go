@@ -52,10 +52,10 @@ func (r rendered) read(t *testing.T, name string) string {
 	return string(text)
 }
 
-// withMembers returns the printed lines for Prometheus, with the job for the members and further ones.
-func (r rendered) withMembers(t *testing.T, jobs ...string) string {
+// withMembers returns the printed lines for Prometheus, with the job for the members and more lines after it.
+func (r rendered) withMembers(t *testing.T, more string) string {
 	t.Helper()
-	return strings.Replace(r.steps[0], "scrape_configs:\n", r.read(t, "prometheus/scrape-members.yml")+strings.Join(jobs, ""), 1)
+	return strings.Replace(r.steps[0], "scrape_configs:\n", r.read(t, "prometheus/scrape-members.yml")+more, 1)
 }
 
 // existingAlertmanager returns the file of an Alertmanager that had a route of its own, with the additions.
@@ -65,7 +65,7 @@ func (r rendered) existingAlertmanager(t *testing.T) string {
 	route := all["route"].(map[string]any)
 	route["receiver"] = "slack"
 	route["routes"] = append(route["routes"].([]any), mappingOf(t, `{matchers: [severity=critical], receiver: pagerduty}`))
-	all["receivers"] = append(all["receivers"].([]any), mappingOf(t, "name: slack"),
+	all["receivers"] = append(all["receivers"].([]any), mappingOf(t, `{name: slack, webhook_configs: [{url: "http://127.0.0.1:1"}]}`),
 		mappingOf(t, `{name: pagerduty, webhook_configs: [{url: "http://127.0.0.1:1"}]}`))
 
 	text, err := yaml.Marshal(all)

@@ -114,7 +114,7 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 			address, e.Endpoints()[0], e.Endpoints()[1]))
 		program(t, "--config.file="+r.config, "--web.listen-address="+address)
 
-		site := sitePrometheus(t, name, hub, r.withMembers(t)+
+		site := sitePrometheus(t, name, hub, r.withMembers(t, "        refresh_interval: 5s\n")+
 			fmt.Sprintf("alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}", strings.TrimPrefix(am.URL, "http://")))
 		check := strings.NewReplacer("etcd-monitor check", "check", "http://localhost:9090", site, "http://localhost:9093", am.URL)
 		clusters[name], sites, checks = e, append(sites, site), append(checks, check.Replace(r.steps[2]))
