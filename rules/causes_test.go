@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // causeSubjects tell apart the alerts of one kind and member.
@@ -70,5 +72,15 @@ func TestCatchAllHasTheCodesOfTheCatalogue(t *testing.T) {
 	want := `code=~"` + strings.Join(codes, "|") + `"`
 	if !slices.ContainsFunc(bundledAlerts(t), func(r rule) bool { return r.Alert == check.CatchAll && strings.Contains(r.Expr, want) }) {
 		t.Errorf("%s must select %s", check.CatchAll, want)
+	}
+}
+
+// Two sites may have clusters and members of the same name.
+func TestCauseIsOfTheSameSite(t *testing.T) {
+	text := strings.Join(strings.Fields(renderFor(t, rules.Exporter, promql.Site{ClusterLabel: "etcd", Keep: []string{"site"}})), " ")
+	all, pinned := strings.Count(text, "_cluster_cause{"), strings.Count(text, "_cluster_cause{etcd=%q,site=%q,kind=")
+	values := strings.Repeat("$labels.etcd $labels.site $labels.member $labels.alarm ", 2)
+	if all != pinned || !strings.Contains(text, values) {
+		t.Errorf("%d of %d selectors have the site, or no query has the values %s", pinned, all, values)
 	}
 }

@@ -148,19 +148,21 @@ func postsOfExamples(t *testing.T, series map[string][]run) []byte {
 // sameCauseAsDiagnose compares the first finding of diagnose with the text that the exporter's first alerts began with.
 func (r *rig) sameCauseAsDiagnose() {
 	r.Helper()
-	args := []string{"diagnose", "--output=json", "--duration=5s"}
+	args := []string{"diagnose", "--format=json"}
 	for _, arg := range r.exporters[0].cmd.Args {
 		if name, _, _ := strings.Cut(arg, "="); slices.Contains([]string{"--endpoints", "--cacert", "--cert", "--key"}, name) {
 			args = append(args, arg)
 		}
 	}
 	out, _ := suite.Command(r.T, exporterBinary, args...).Output() // Its exit code is the health.
-	var report struct{ Findings []check.Finding }
+	var report struct {
+		Clusters []struct{ Findings []check.Finding }
+	}
 	etcdtest.OK(r, json.Unmarshal(out, &report))
 
 	r.seen.mu.Lock()
 	defer r.seen.mu.Unlock()
-	faults, _ := check.Split(report.Findings)
+	faults, _ := check.Split(report.Clusters[0].Findings)
 	if len(faults) == 0 || len(r.seen.first) == 0 || faults[0].ID == check.CauseUnknown {
 		r.Logf("there is no cause to compare with %q", r.seen.first)
 		return

@@ -42,7 +42,7 @@ var (
 var alertKinds = []alertKind{
 	{kind: "quorum_lost", own: []ID{QuorumLost}},
 	{kind: "cluster_unreachable", own: []ID{Unreachable, NotEtcd}},
-	{kind: "quorum_unknown", own: []ID{QuorumUnknown}},
+	{kind: "quorum_unknown", own: []ID{QuorumUnknown, Unreachable}},
 	{kind: "split_brain", own: []ID{SplitBrain}},
 	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
 	{kind: "data_inconsistent", own: []ID{DataInconsistent}},

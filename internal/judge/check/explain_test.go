@@ -41,6 +41,7 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		{cluster: Of(Killed, Killed, Killed).Presents(misnamed), alert: "cluster_unreachable", want: "Found (unreachable)"},
 		{cluster: Of(Leaderless, Killed, Killed).SlowFor(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
 		{cluster: Of(Well, Holds(0.9*GiB), Killed), alert: "database_near_quota m2", want: "Found (database_near_quota on m2)"},
+		{cluster: Of(rejected, rejected, rejected).Presents(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
 		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "was at its space quota"},
 
 		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "First step: On the host of m2"},
