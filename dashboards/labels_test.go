@@ -29,15 +29,16 @@ func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) 
 			t.Errorf("%s: %q links to %s", where, label, c.Link)
 		}
 
-		// The first panel has a series for each cluster, or for each member.
-		series, err := r.open(t, all[name], grafanatest.Values(values)).Ask(t.Context(), all[name].Drawn()[0].Targets[0])
+		// The first of these panels has a series for each cluster, or for each member.
+		each := titled(all[name], "Quorum", "Members").Panels[0].Targets[0]
+		series, err := r.open(t, all[name], grafanatest.Values(values)).Ask(t.Context(), each)
 		if err != nil || len(series) != 1 {
 			t.Errorf("%s: %s selects %v: %v", where, c.Link, series, err)
 		}
 	})
 
-	if len(followed) != 3 {
-		t.Errorf("the panels with links are %v, want two tables and a timeline", followed)
+	if len(followed) != 5 {
+		t.Errorf("the panels with links are %v, want four tables and a timeline", followed)
 	}
 }
 
@@ -113,6 +114,8 @@ func rowsOf(panels ...grafanatest.Sight) []string {
 	for _, p := range panels {
 		for _, cells := range p.Rows {
 			cells = slices.DeleteFunc(slices.Clone(cells), func(c grafanatest.Cell) bool { return c.Text == "" })
+			// The order of the columns for kept labels depends on the labels of the first row.
+			slices.SortStableFunc(cells, func(a, b grafanatest.Cell) int { return strings.Compare(a.Name, b.Name) })
 			row := describe(grafanatest.Sight{Type: p.Type, Rows: [][]grafanatest.Cell{cells}})
 			if strings.Contains(row, "main.1") || strings.Contains(row, ":2379") {
 				rows = append(rows, row)

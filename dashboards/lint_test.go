@@ -191,7 +191,7 @@ var panelRules = []rule{
 			}
 		}
 		return ""
-	}), func(d *grafanatest.Dashboard) { d.Panels[1].Links[0].URL = RunbookBaseURL + "EtcdNoSuchThing.md" }},
+	}), func(d *grafanatest.Dashboard) { first(d, "stat").Links[0].URL = RunbookBaseURL + "EtcdNoSuchThing.md" }},
 	{
 		"descriptions say which release of etcd a metric requires", eachPanel(releases),
 		func(d *grafanatest.Dashboard) { first(d, "timeseries").Targets[0].Expr = "etcd_network_known_peers{}" },

@@ -54,7 +54,7 @@ var lookRules = []rule{
 			}
 			return ""
 		}),
-		broken: func(d *grafanatest.Dashboard) { first(d, "table").FieldConfig.Defaults.NoValue = "No data: no members" },
+		broken: func(d *grafanatest.Dashboard) { first(d, "table").FieldConfig.Overrides = nil },
 	},
 	{
 		// Overrides find their column by name: see applyFieldOverrides in @grafana/data.

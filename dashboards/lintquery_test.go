@@ -114,7 +114,7 @@ var queryRules = []rule{
 		return ""
 	}), query(`etcd_monitor_cluster_up{job="etcd-monitor"}`)},
 	{"rate() is used for counters and histograms, and for nothing else", eachSelector(func(k known, s selector) string {
-		rated := strings.HasSuffix(s.before, "rate(") || strings.HasSuffix(s.before, "increase(")
+		rated := strings.HasSuffix(s.before, "rate(") || strings.HasSuffix(s.before, "increase(") || strings.HasSuffix(s.before, "resets(")
 		kind := k.metrics[s.family(k)].kind
 		if counts := kind == "counter" || kind == "histogram"; counts != rated && !levels[s.metric] && !amounts[s.metric] {
 			return kind
@@ -122,6 +122,9 @@ var queryRules = []rule{
 		return ""
 	}), query(`max by (cluster) (rate(etcd_monitor_cluster_up{cluster=~"$cluster"}[$__rate_interval]))`)},
 	{"rates use $__rate_interval, or an hour if the threshold is per hour", eachSelector(func(_ known, s selector) string {
+		if strings.HasSuffix(s.before, "_over_time(") || strings.HasSuffix(s.before, "resets(") {
+			return ""
+		}
 		if s.window == "" || s.window == "$__rate_interval" || s.window == "1h" && !strings.HasSuffix(s.before, "rate(") {
 			return ""
 		}
@@ -163,7 +166,7 @@ var queryRules = []rule{
 }
 
 var (
-	subquery = regexp.MustCompile(`\[[^\]]*:[^\]]*\]`)
+	subquery = regexp.MustCompile(`(?s)(rate|increase)\(.*\[[^\]]*:[^\]]*\]`)
 	// The function or operator around a selector without aggregation.
 	aggregation = regexp.MustCompile(`(sum|max|min|count|group)( by \([^)]*\))? ?\(`)
 )

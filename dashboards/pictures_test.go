@@ -20,7 +20,7 @@ var pictures = map[string]struct {
 }{
 	"fleet":     {until: "Certificates and monitoring"},
 	"cluster":   {chosen: ofClusters(memberDown), until: "Latency"},
-	"member":    {chosen: grafanatest.Values{"cluster": {memberDown}, "member": {"etcd c"}}, until: "Requests"},
+	"member":    {chosen: grafanatest.Values{"cluster": {memberDown}, "member": {"etcd+b"}}, until: "Requests"},
 	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, until: "Trends"},
 	"native":    {chosen: ofClusters(quorumLost), until: "Requests"},
 }

@@ -82,7 +82,26 @@ func TestRecordScenes(t *testing.T) {
 	s.repair(s.clusters[repaired])
 	s.work(7 * time.Minute) // The alerts of the faults begin to fire, and that of the repaired one ends.
 
-	save(t, prom)
+	end := time.Now().Truncate(step).UTC()
+	save(t, prom, recording{End: end, Causes: s.diagnose(config, memberDown, quorumLost, noSpace)})
+}
+
+// diagnose returns the ID of the first finding in each cluster.
+func (s *studio) diagnose(config string, clusters ...string) map[string]string {
+	causes := map[string]string{}
+	for _, name := range clusters {
+		out, failed := suite.Command(s.t, s.program, "diagnose", "--format=json", "--config.file="+config, "--cluster="+name).Output()
+
+		var report struct {
+			Clusters [1]struct{ Findings []struct{ ID string } }
+		}
+		if err := json.Unmarshal(out, &report); err != nil || len(report.Clusters[0].Findings) == 0 {
+			s.t.Errorf("diagnose finds nothing in %s: %v, %v\n%s", name, failed, err, out)
+			continue
+		}
+		causes[name] = report.Clusters[0].Findings[0].ID
+	}
+	return causes
 }
 
 // cluster starts a cluster, and returns its part of an exporter's configuration.
@@ -192,11 +211,10 @@ func (s *studio) repair(c *etcdtest.Cluster) {
 }
 
 // save writes the recording. It leaves out the many series of etcd that a dashboard will hardly need.
-func save(t *testing.T, prom grafanatest.Prometheus) {
+func save(t *testing.T, prom grafanatest.Prometheus, r recording) {
 	t.Helper()
 	const wanted = `{__name__=~"up|ALERTS|(etcd|process|grpc_server)_.+",` +
 		`__name__!~"grpc_server_msg.+|etcd_(debugging|snap|mvcc|server_apply|server_range|disk_backend_(defrag|snap)).+_bucket"}`
-	r := recording{End: time.Now().Truncate(step).UTC()}
 	all, err := prom.Range(t.Context(), wanted, r.End.Add(-span), r.End, step)
 	must(t, err)
 

@@ -31,6 +31,7 @@ const (
 type recording struct {
 	End    time.Time
 	Series []recordedSeries
+	Causes map[string]string // what diagnose named first for each broken cluster
 }
 
 type recordedSeries struct {
@@ -63,7 +64,7 @@ func endsName(c rune) bool {
 
 // with returns the series that keep accepts. It may change them.
 func (r recording) with(keep func(*recordedSeries) bool) recording {
-	kept := recording{End: r.End}
+	kept := recording{End: r.End, Causes: r.Causes}
 	for _, s := range r.Series {
 		s.Labels = maps.Clone(s.Labels)
 		if keep(&s) {

@@ -125,6 +125,7 @@ func TestScenes(t *testing.T) {
 	}
 
 	t.Run("each metric missing", func(t *testing.T) { eachMetricMissing(t, alive) })
+	t.Run("causes", func(t *testing.T) { causesComeFirst(t, whole, recorded.Causes) })
 	t.Run("links", func(t *testing.T) { followLinks(t, whole, all) })
 	t.Run("several values", func(t *testing.T) { severalValues(t, whole) })
 }

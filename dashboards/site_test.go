@@ -58,7 +58,8 @@ func TestRenderSelectsInEveryQuery(t *testing.T) {
 	for name := range bundled(t) {
 		d, _ := rendered(t, name, site)
 		unselected := eachSelector(func(_ known, s selector) string {
-			scraped := name == "native" && s.metric != "ALERTS" && !strings.Contains(s.metric, ":")
+			scraped := name == "native" && s.metric != "ALERTS" && !strings.Contains(s.metric, ":") &&
+				!strings.HasPrefix(s.metric, "etcd_monitor_")
 			if strings.Contains(s.matchers, site.Selector) != scraped ||
 				!strings.Contains(s.matchers, `cluster=~"$label_cluster`) || !strings.Contains(s.matchers, `team=~"$label_team`) {
 				return s.matchers

@@ -45,6 +45,8 @@ func nothingWarns(t *testing.T, s scene) {
 	})
 	s.shows(t, "fleet/Firing alerts/table", "none firing [green]")
 	s.shows(t, "fleet/Members down", "0 [green]")
+	s.shows(t, "cluster/Findings", "none reported")
+	s.shows(t, "native/etcd alarms", "none [green]")
 	s.shows(t, "cluster/Writes", "No data: requires --probe.write")
 	s.shows(t, "fleet/Clusters/table", "Alarms: 0 [green]", "Alerts: 0 [green]")
 	s.shows(t, "cluster/Unreachable endpoints", "all members respond [green]")
@@ -88,6 +90,7 @@ func clusterIsUnknown(t *testing.T, s scene) {
 		}
 	})
 	s.shows(t, "fleet/Firing alerts/table", "EtcdMonitorDown")
+	s.shows(t, "cluster/Findings", "Severity: unknown [gray]")
 	s.shows(t, "fleet/Quorum unknown", "1 [orange]")
 	s.shows(t, "fleet/Quorum", "unknown [gray]\n")
 	s.shows(t, "cluster/Members", "unknown [gray]\n")

@@ -8,7 +8,8 @@ func cluster() *dashboard {
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
 	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`, ".+")
 	d.marks(leaderChanged, membershipChanged, defragmented)
-	d.row("Health", append(vitals(), memberStates(), memberTable(), unreachable(), ourFiring().size(12, 6))...)
+	top := append([]*panel{findings()}, vitals()...)
+	d.row("Health", append(top, memberStates(), memberTable(), unreachable(), ourFiring().size(12, 6))...)
 	d.row("Latency", latencies()...)
 	d.row("Raft", raft()...)
 	d.row("Database", database()...)
@@ -110,9 +111,12 @@ func probes(title, description, legend, by, op string) *panel {
 
 func latencies() []*panel {
 	m := members
-	heat := most("sum", "le", "increase("+m.of("etcd_monitor_probe_duration_seconds_bucket", `op="read_linearizable"`)+"[$__rate_interval])")
+	probed := func(by, metric string) string {
+		return most("avg", by, "increase("+m.of(metric, `op="read_linearizable"`)+"[$__rate_interval])")
+	}
+	heat := most("sum", "le", probed(perMember+", le", "etcd_monitor_probe_duration_seconds_bucket"))
 	// Where Prometheus stores both forms, each probe would be drawn twice.
-	native := "sum(increase(" + m.of("etcd_monitor_probe_duration_seconds", `op="read_linearizable"`) + "[$__rate_interval]))\nunless on ()\n" + heat
+	native := "sum(" + probed(perMember, "etcd_monitor_probe_duration_seconds") + ")\nunless on ()\n" + heat
 	failed := most("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
 		probes("Linearizable reads", "Latency of probes confirmed by a quorum, through all selected members. Clients with default settings see the same latency. Dashed line: the alert threshold.", "{{cluster}}", perCluster, "read_linearizable"),
@@ -169,8 +173,8 @@ func database() []*panel {
 		graph("Growth of the data", "Growth of the space in use: the median slope of the history in etcd-monitor, which restarts after a defragmentation.",
 			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
 			unit("binBps").runbooks("EtcdDatabaseFillingUp").empty("requires a minute of history"),
-		stat("Time to quota", "Time until the fullest member reaches its quota at the current growth rate.",
-			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", day, "blue").
+		stat("Time to quota", "Time until the fullest member reaches its quota at the current growth rate. Orange while EtcdDatabaseFillingUp fires, which ignores a single burst. Without the rules, orange below two days.",
+			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", fillingHorizon, "blue").
 			words(timeToQuotaWords).runbooks("EtcdDatabaseFillingUp").size(8, 8),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", q("{{cluster}} {{member}}", size+"\n-\n"+inUse)).
 			unit("bytes").runbooks("EtcdDatabaseFragmented"),

@@ -6,7 +6,8 @@ func fleet() *dashboard {
 	d := newDashboard("fleet", "etcd / Fleet", "All clusters that etcd-monitor monitors, and which of them have a problem. Click a cluster to open its dashboard.")
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
 	d.marks(leaderChanged, membershipChanged)
-	d.row("Clusters", append(fleetCounts(), fleetTable(), ourFiring().size(24, 6))...)
+	top := append([]*panel{firstFindings()}, fleetCounts()...)
+	d.row("Clusters", append(top, fleetTable(), ourFiring().size(24, 6))...)
 	d.row("Trends", fleetLines()...)
 	d.row("Backups", backups())
 	d.row("Certificates and monitoring", certificates(), rounds())
@@ -64,7 +65,7 @@ func fleetTable() *panel {
 		column{title: "p99 read", query: most("max", perCluster, latency), unit: "s", width: 90},
 		column{title: "Quota used", query: most("max", perCluster, c.quotaShare()), unit: "percentunit", width: 100},
 		column{title: "Space", query: most("max", perCluster, c.space()), words: spaceWords, width: 90},
-		column{title: "Time to quota", query: timeToQuota(), words: timeToQuotaWords, steps: steps("orange", day, "text"), unit: "dtdurations", width: 120},
+		column{title: "Time to quota", query: timeToQuota(), words: timeToQuotaWords, steps: steps("orange", fillingHorizon, "text"), unit: "dtdurations", width: 140},
 		column{title: "Leader changes, 1h", query: c.lastHour(perCluster, "etcd_monitor_cluster_leader_changes_total") + " and " + up, whole: true, width: 120},
 		column{title: "Certificate expires in", query: ends, unit: "dtdurations", width: 140},
 		column{title: "Alerts", query: alerts, steps: steps("green", 1, "orange"), width: 70},

@@ -96,6 +96,9 @@ func (d *dashboard) row(title string, panels ...*panel) {
 }
 
 func (d *dashboard) add(p *panel) {
-	p.ID = len(d.Panels) + 1
+	if p.ID == 0 {
+		d.lastID++
+		p.ID = d.lastID
+	}
 	d.Panels = append(d.Panels, p)
 }

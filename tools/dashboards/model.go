@@ -21,6 +21,8 @@ type dashboard struct {
 	Annotations   list[annotation] `json:"annotations"`
 	Templating    list[variable]   `json:"templating"`
 	Panels        []*panel         `json:"panels"`
+
+	lastID int
 }
 
 type timeRange struct {

@@ -11,6 +11,7 @@ type column struct {
 	width int
 	unit  string
 	whole bool // no decimals
+	long  bool // may not fit, so the cell can be opened
 	words []mapping
 	steps *thresholds // colours the cell
 	link  *link
@@ -68,6 +69,9 @@ func (c column) properties() []property {
 	}
 	if c.unit != "" {
 		add("unit", c.unit)
+	}
+	if c.long {
+		add("custom.inspect", true)
 	}
 	if c.whole {
 		add("decimals", 0)

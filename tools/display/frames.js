@@ -6,7 +6,7 @@ const theme = grafana.createTheme();
 
 // Grafana's application fills these two registries when it starts.
 grafana.standardTransformersRegistry.setInit(() =>
-  [grafana.standardTransformers.mergeTransformer, grafana.standardTransformers.organizeFieldsTransformer]
+  ['merge', 'organizeFields', 'sortBy'].map((name) => grafana.standardTransformers[`${name}Transformer`])
     .map((t) => ({ id: t.id, name: t.name, transformation: () => t })));
 
 const standard = {

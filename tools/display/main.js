@@ -54,7 +54,11 @@ function lines(panel, frames, page) {
   });
 }
 
-const heatmap = (panel, frames) => [[{ text: `${frames.length} buckets` }]];
+// Buckets are cumulative, so the largest has all samples of the last step.
+function heatmap(panel, frames) {
+  const samples = Math.max(...frames.map((frame) => frame.fields[1].values.at(-1)));
+  return [[{ text: `${frames.length} buckets, ${Math.round(samples)} samples` }]];
+}
 
 const kinds = { stat: tiles, bargauge: tiles, table, 'state-timeline': timeline, timeseries: lines, heatmap };
 

@@ -1,0 +1,48 @@
+package main
+
+const (
+	alarmCount = "etcd_debugging_server_alarms"
+	putCount   = "etcd_mvcc_put_total"
+)
+
+// nativeAlarms is 1 for each alarm that is raised, 0 for a cluster that is known to have none, and otherwise NaN.
+// etcd's count may stay up after the alarm is disarmed, so this has the exceptions of EtcdServerAlarmActive.
+func nativeAlarms() string {
+	const by, sameAlarm = "cluster, alarm", " on (cluster, job, instance, server_id, alarm_type) "
+	counts, puts := instances.of(alarmCount), instances.gauge(perInstance, putCount)
+	shown := most("group", perCluster, orJob(instances.of("up")))
+	exported := most("max", by, "last_over_time("+clusters.of("etcd_monitor_member_alarm_active")+"[3m])")
+
+	counted := counts + " > 0\nunless" + sameTarget + puts + " > (" + putsAtAlarm() + ")" +
+		"\nunless" + sameAlarm + instances.of("etcd_server:alarm_disarmed") +
+		"\nunless" + sameAlarm + "(" + alarmFell() + ")"
+	raised := most("group", by, "label_join("+orJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
+		"\nor " + clusters.gauge(by, "ALERTS", `alertname="EtcdServerAlarmActive"`, `alertstate="firing"`) +
+		"\nor " + exported + " == 1 and on (cluster) " + shown
+
+	// Under either alarm, etcd rejects every put.
+	writable := instances.of(putCount) + " > " + instances.of(putCount) + " offset 2m"
+	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported+" and on (cluster) "+shown)
+
+	return firstOf(raised, "0 * "+none, shown+" * NaN")
+}
+
+// putsAtAlarm is the number of puts when an alarm was last raised. Without the rules, it looks back for a day.
+func putsAtAlarm() string {
+	counts := instances.of(alarmCount)
+	atRise := most("max", perInstance, instances.of(putCount)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
+
+	return instances.gauge(perInstance, "etcd_server:puts_at_alarm") +
+		"\nor " + atRise +
+		"\nor last_over_time(" + atRise + "[1d:1m])" +
+		"\nor " + most("max", perInstance, instances.of(putCount)+" offset 1d")
+}
+
+// alarmFell stands in for etcd_server:alarm_disarmed without the rules. A restart lowers the count too.
+func alarmFell() string {
+	counts := instances.of(alarmCount)
+	restarted := func(metric string) string { return "resets(" + instances.of(metric) + "[1d]) > 0" }
+
+	return counts + " < max_over_time(" + counts + "[1d])\nunless" + sameTarget +
+		"(" + instances.of("etcd_server:alarms") + " or " + restarted(putCount) + " or " + restarted("process_cpu_seconds_total") + ")"
+}
