@@ -95,8 +95,11 @@ func sumOfMembers(by, query string) string {
 
 // clusterP99 is the 99th percentile of a histogram over the members of each cluster.
 func clusterP99(by, metric string, matchers ...string) string {
+	const each = perInstance + ", grpc_service, grpc_method, type, success, le"
 	of := func(by, metric string) string {
-		return "histogram_quantile(0.99, " + sumOfMembers(by, "rate("+instances.of(metric, matchers...)+"[$__rate_interval])") + ")"
+		// Two replicas of Prometheus may have stored a target, and native histograms have no maximum.
+		rates := most("avg", each, "rate("+instances.of(metric, matchers...)+"[$__rate_interval])")
+		return "histogram_quantile(0.99, " + sumOfMembers(by, rates) + ")"
 	}
 	return positive(of(by+", le", metric+"_bucket") + "\nor\n" + of(by, metric))
 }
