@@ -105,8 +105,7 @@ type prometheus struct{ dir, url string }
 
 func startPrometheus(t *testing.T, nodes []*pod) *prometheus {
 	t.Helper()
-	address := freeport.For(t)
-	p := &prometheus{dir: t.TempDir(), url: "http://" + address}
+	p := &prometheus{dir: t.TempDir()}
 	p.target(t, nodes)
 	groups, err := yaml.Marshal(in[object](t, objects(t, read(t, "kubernetes/prometheusrule.yaml"))["PrometheusRule"], "spec"))
 	etcdtest.OK(t, err)
@@ -118,6 +117,15 @@ scrape_configs:
     honor_labels: true
     file_sd_configs: [{files: [targets.json]}]
 `), 0o600))
+	p.start(t)
+	return p
+}
+
+// start runs Prometheus with the prometheus.yml in its directory.
+func (p *prometheus) start(t *testing.T) {
+	t.Helper()
+	address := freeport.For(t)
+	p.url = "http://" + address
 	log, err := os.Create(filepath.Join(p.dir, "log"))
 	etcdtest.OK(t, err)
 	process, err := local.Start("prometheus", buildtest.Tool(t, "prometheus"),
@@ -127,7 +135,6 @@ scrape_configs:
 	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
 	defer cancel()
 	etcdtest.OK(t, process.AwaitReady(ctx, p.url+"/-/ready"))
-	return p
 }
 
 // target sets the pods to scrape, with the same labels as the chart's

@@ -46,8 +46,10 @@ kwok) module=kubernetes package=sigs.k8s.io/kwok/cmd/kwok ;;
 controller-gen) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/controller-gen ;;
 # The Prometheus operator's CustomResourceDefinitions, as one YAML file.
 operator-crds) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/controller-gen ;;
+# Only for make test-operator.
+prometheus-operator) module=operator package=github.com/prometheus-operator/prometheus-operator/cmd/operator ;;
 *)
-  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds" >&2
+  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds|prometheus-operator" >&2
   exit 2
   ;;
 esac

@@ -133,7 +133,8 @@ func TestManualHelmCommands(t *testing.T) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
 			for _, m := range setValue.FindAllStringSubmatch(b.text, -1) {
 				checked++
-				if !hasKey(values, strings.Split(m[1], ".")) {
+				ofStack := strings.HasPrefix(m[1], "defaultRules.") // a value of kube-prometheus-stack
+				if !ofStack && !hasKey(values, strings.Split(m[1], ".")) {
 					t.Errorf("%s: the chart has no value %s", b.where, m[1])
 				}
 			}

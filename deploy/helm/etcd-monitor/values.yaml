@@ -161,6 +161,9 @@ prometheusOperator:
   #   authorization: {credentials: {name: etcd-monitor-prometheus, key: token}}
   #   tlsConfig: {ca: {secret: {name: etcd-monitor-access, key: ca.crt}}, serverName: etcd-monitor}
   endpoint: {}
+  # Alert only for the clusters and pods of this release. By default, its rules cover all
+  # that Prometheus scrapes, so a second release makes every alert fire twice.
+  ownClustersOnly: false
   # Also install the rules for etcd's own metrics, if your Prometheus scrapes them.
   nativeRules: false
   # Base URLs for the links in alerts: your copy of the runbooks, and Grafana.

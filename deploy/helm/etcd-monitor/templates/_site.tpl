@@ -95,9 +95,9 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 
 {{- /* An AlertmanagerConfig applies only to alerts with its own namespace as a label. */}}
 {{- $labels := dict }}
+{{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- if $values.alertmanager.receivers }}
 {{- $labels = dict "namespace" .root.Release.Namespace }}
-{{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- $fromOurPods := and (eq .file "files/etcd-monitor.rules.yml") (not (has "namespace" $site.ofClusters)) }}
 {{- if or (eq $site.cluster "namespace") (and (has "namespace" $site.keep) (not $fromOurPods)) }}
 {{- fail "\n\nalertmanager.receivers gives every alert the namespace of this release, which would overwrite the label namespace of config.prometheus.\nCopy yours to a label of another name, or use alertmanager.config.\n" }}
@@ -105,7 +105,17 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- end }}
 
 {{- $rules := fromYaml $text }}
+{{- if $values.prometheusOperator.ownClustersOnly }}
+{{- $_ := set $labels "etcd_monitor_release" (include "etcd-monitor.release" .root) }}
+{{- /* kube-prometheus-stack groups and inhibits by namespace, and takes all alerts without one for neighbours. */}}
+{{- if not (has "namespace" (append $site.keep $site.cluster)) }}{{ $_ := set $labels "namespace" .root.Release.Namespace }}{{ end }}
+{{- if ne .file "files/etcd-apiserver.rules.yml" }}
+{{- include "etcd-monitor.scope" (dict "root" .root "groups" $rules.groups "native" (eq .file "files/etcd-native.rules.yml")) }}
+{{- end }}
+{{- end }}
+
 {{- $page := dig "api" "external_url" "" $values.config | trimSuffix "/" }}
+{{- include "etcd-monitor.commandsInPods" (dict "root" .root "groups" $rules.groups) }}
 {{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
 {{- $_ := merge .labels $labels }}
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}

@@ -18,6 +18,9 @@ spec:
     matchers:
       - {name: alertname, value: Etcd.+, matchType: "=~"}
       - {name: origin, value: exporter|native|apiserver, matchType: "=~"}
+      {{- if $.Values.prometheusOperator.ownClustersOnly }}
+      - {name: etcd_monitor_release, value: {{ include "etcd-monitor.release.pattern" $ | quote }}, matchType: "=~"}
+      {{- end }}
     groupBy: {{ include "etcd-monitor.identity" (list $ $shipped.route.group_by) }}
     groupWait: 30s
     groupInterval: 5m
@@ -56,6 +59,8 @@ spec:
       {{- end }}
   # The rules of files/alertmanager.yml, in the operator's format.
   inhibitRules:
+    {{- $apart := list }}
+    {{- if $.Values.prometheusOperator.ownClustersOnly }}{{ $apart = list "etcd_monitor_release" }}{{ end }}
     {{- range $shipped.inhibit_rules }}
     - sourceMatch:
         {{- range .source_matchers }}
@@ -66,7 +71,7 @@ spec:
         - {{ include "etcd-monitor.matcher" . }}
         {{- end }}
       {{- with .equal }}
-      equal: {{ include "etcd-monitor.identity" (list $ .) }}
+      equal: {{ include "etcd-monitor.identity" (list $ (concat . $apart)) }}
       {{- end }}
     {{- end }}
   receivers:

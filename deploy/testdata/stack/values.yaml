@@ -1,0 +1,3 @@
+defaultRules:
+  rules: {etcd: true}
+  disabled: {}
