@@ -130,8 +130,10 @@ scrape_configs:
 		return wantCodes("")(r)
 	})
 	t.Log(r.Text())
-	if rows(r.Text()) > screenRows || len(r.NotChecked) > 0 {
-		t.Errorf("%d rows, and not checked: %v", rows(r.Text()), r.NotChecked)
+	// Servers that are built from their Go modules have no version.
+	unchecked := filter(r.NotChecked, func(u Unchecked) bool { return !strings.HasPrefix(u.Reason, "the version") })
+	if rows(r.Text()) > screenRows || len(unchecked) > 0 {
+		t.Errorf("%d rows, and not checked: %v", rows(r.Text()), unchecked)
 	}
 	if r.Health != cluster.Healthy || len(r.Routes) != 1 || describe(r.Routes[0].Receivers) != `"pager" (webhook)` ||
 		r.Routes[0].Example["team"] != "db" {

@@ -13,6 +13,10 @@ const releaseLabel = "etcd_monitor_release"
 // unscoped returns loaded rules as they would be for all clusters, with the scope of their release. That is taken
 // from any of its rules, because some read no series of a cluster.
 func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
+	if !slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.Labels[releaseLabel] != "" }) {
+		return loaded
+	}
+
 	all, scopes := slices.Clone(loaded), map[string]*promql.Selector{}
 	for i, l := range all {
 		query, scope := promql.Unscope(l.Query)

@@ -64,8 +64,10 @@ func (r *Report) Text() string {
 		return text
 	}
 
-	for _, width := range []int{2 * screenColumns, screenColumns} {
-		if text = r.inBrief(width); rows(text) <= screenRows {
+	// Notes are shortened before receivers are.
+	for _, lines := range []struct{ checked, note int }{{checked: 2, note: 2}, {checked: 2, note: 1}, {checked: 1, note: 1}} {
+		text = r.inBrief(lines.checked*screenColumns, lines.note*screenColumns)
+		if rows(text) <= screenRows {
 			break
 		}
 	}
@@ -81,7 +83,7 @@ func rows(text string) (n int) {
 }
 
 // inBrief returns a healthy report with a line for each subject, of at most so many characters.
-func (r *Report) inBrief(width int) string {
+func (r *Report) inBrief(width, noteWidth int) string {
 	p := page{width: width}
 	p.line(r.headline())
 
@@ -93,9 +95,10 @@ func (r *Report) inBrief(width int) string {
 
 	var notes, optional, needs []string
 	for _, f := range r.Findings {
-		notes = append(notes, f.Text)
+		sentence, _, _ := strings.Cut(f.Text, ". ")
+		notes = append(notes, sentence)
 	}
-	notes = few(append(notes, r.unchecked("not checked: ")...))
+	notes = few(append(slices.Compact(notes), r.unchecked("not checked: ")...))
 
 	for _, c := range r.Clusters {
 		for _, d := range c.CannotFire {
@@ -107,6 +110,8 @@ func (r *Report) inBrief(width int) string {
 		count := display.Count(len(unique(optional)), "optional alert")
 		notes = append(notes, fmt.Sprintf("%s can fire only with: %s.", count, strings.Join(unique(needs), "; ")))
 	}
+
+	p.width = noteWidth
 	p.section("Notes", notes)
 
 	p.line("")
