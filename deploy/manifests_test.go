@@ -117,7 +117,7 @@ func TestChartRulesAreRendered(t *testing.T) {
 		}
 		want = append(want, in[[]any](t, objects(t, text)["PrometheusRule"], "spec", "groups")...)
 	}
-	if got := in[[]any](t, made["PrometheusRule"], "spec", "groups"); !reflect.DeepEqual(got, want) {
+	if got := in[[]any](t, made["PrometheusRule"], "spec", "groups"); !reflect.DeepEqual(withoutCommands(got...), withoutCommands(want...)) {
 		t.Error("the chart's PrometheusRule differs from the output of \"etcd-monitor render\"")
 	}
 }

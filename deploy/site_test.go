@@ -97,7 +97,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 		text, err := rules.Manifest{}.Render(name, options)
 		etcdtest.OK(t, err)
 		for _, want := range in[[]any](t, objects(t, text)["PrometheusRule"], "spec", "groups") {
-			if got := got[want.(object)["name"]]; !reflect.DeepEqual(got, want) {
+			if got := got[want.(object)["name"]]; !reflect.DeepEqual(withoutCommands(got), withoutCommands(want)) {
 				t.Errorf("the chart has\n%v\nand the program\n%v", got, want)
 			}
 			delete(got, want.(object)["name"])

@@ -68,7 +68,7 @@ func TestHostileValues(t *testing.T) {
 		for _, value := range hostile {
 			a := about(value, "EtcdQuorumLost", "critical", "member", value, "kind", value)
 			a.Annotations = map[string]string{}
-			for name := range strings.FieldsSeq("summary description command runbook_url dashboard_url status_url") {
+			for name := range strings.FieldsSeq("summary description command run_on runbook_url dashboard_url status_url") {
 				a.Annotations[name] = value
 			}
 			am.Post(a)

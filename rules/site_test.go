@@ -130,7 +130,8 @@ func TestPageAboutAnExporterNamesTheClustersOfItsTeam(t *testing.T) {
                 Prometheus cannot scrape etcd-monitor at HOST. Clusters that only this exporter monitors could fail
                 without an alert. Not monitored now: TEAM-HOST.
               resolved: etcd-monitor HOST was down, so nothing monitored etcd cluster TEAM-HOST.
-              command: curl -sS $MONITOR/-/healthy
+              command: journalctl -u etcd-monitor | tail -20
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster`
 	each := func(text string) string {

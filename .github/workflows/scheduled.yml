@@ -72,7 +72,10 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - run: tools/as-root.sh make test-packages test-kubernetes KUBERNETES_RELEASE=1.25 SHORT=1
+      - run: tools/as-root.sh make test-packages test-kubernetes
+        env:
+          KUBERNETES_RELEASE: "1.25"
+          SHORT: "1"
 
   operator:
     runs-on: ubuntu-24.04

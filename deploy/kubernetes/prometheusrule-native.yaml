@@ -161,7 +161,7 @@ spec:
               quorum. Writes and linearizable reads fail.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -205,7 +205,7 @@ spec:
               targets, but none of them responds now. It is unknown whether clients reach them.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -276,7 +276,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
             command: etcd-monitor ctl --local member list -w table
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -320,7 +320,7 @@ spec:
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -346,7 +346,7 @@ spec:
               has lost its leader.
             resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -388,7 +388,7 @@ spec:
               stops writes for seconds.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -427,7 +427,7 @@ spec:
               more than 24 hours. An upgrade was probably left unfinished.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -769,7 +769,7 @@ spec:
               {{ $value | humanizeDuration }}.
             resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -822,7 +822,7 @@ spec:
               {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -861,7 +861,7 @@ spec:
               rate, the month's error budget (0.1 % of requests) is used up within days.
             resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1184,7 +1184,7 @@ spec:
               The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl --local repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1203,7 +1203,7 @@ spec:
               {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
             resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1235,7 +1235,7 @@ spec:
               save a snapshot now: deleted keys stay in the history only until the next compaction.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
             command: etcd-monitor ctl --local snapshot save now.db
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1255,7 +1255,7 @@ spec:
               neither reuse nor revoke them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1416,7 +1416,7 @@ spec:
               restarted.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -63,7 +63,7 @@ groups:
             None of the voting members of {{ $labels.«cluster:» }} that can be scraped sees a leader, so there is no quorum. Writes and linearizable reads fail.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -95,7 +95,7 @@ groups:
             Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last day, or still has them as targets, but none of them responds now. It is unknown whether clients reach them.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -149,7 +149,7 @@ groups:
             Members of {{ $labels.«cluster:» }} have a peer with the ID {{ $labels.server_id }} that is not a target of Prometheus. It was never started, or it runs unmonitored and could fail without an alert. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberMissing\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.«cluster:» }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -183,7 +183,7 @@ groups:
             {{ if $value -}} {{ $value | humanize }} members of {{ $labels.«cluster:» }} have been leaders at the same time for more than a minute. If both accept writes, their data diverge {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -203,7 +203,7 @@ groups:
             {{ $value | humanize }} members that are scraped as {{ $labels.«cluster:» }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other has lost its leader.
           resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -232,7 +232,7 @@ groups:
             A member of {{ $labels.«cluster:» }} saw {{ $value | humanize }} leader changes within an hour. Each change stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -266,7 +266,7 @@ groups:
             Members of {{ $labels.«cluster:» }} have been running {{ $value | humanize }} different versions of etcd for more than 24 hours. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -529,7 +529,7 @@ groups:
             The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -565,7 +565,7 @@ groups:
             {{ if $value -}} {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} are failing, and have been for long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -598,7 +598,7 @@ groups:
             Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. At this rate, the month's error budget (0.1 % of requests) is used up within days.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.«cluster:» }} failed.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -841,7 +841,7 @@ groups:
             Member {{ $labels.server_id }} of {{ $labels.«cluster:» }} has raised the alarm {{ $labels.alarm }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl --local repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -859,7 +859,7 @@ groups:
             {{ $labels.«cluster:» }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had many more keys than a day before.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -885,7 +885,7 @@ groups:
             {{ $labels.«cluster:» }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
           command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -902,7 +902,7 @@ groups:
             {{ $labels.«cluster:» }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor ctl --local lease list | head -1
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1037,7 +1037,7 @@ groups:
             Within the last hour, the leader of {{ $labels.«cluster:» }} had a lower revision than before: the cluster was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
