@@ -68,6 +68,7 @@ func TestCommandsOfAlertsNeedNothingFilledIn(t *testing.T) {
 }
 
 func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
+	suite.Integration(t)
 	for _, name := range []string{"prod", `it's "$(echo x)" \ #: {{ . }}`, "'; echo `echo x` '", "-ü *"} {
 		text, err := rules.Render(rules.Exporter, rules.Options{ConfigFile: "/" + name, StatusPage: "http://127.0.0.1"})
 		etcdtest.OK(t, err)

@@ -64,6 +64,7 @@ var otherFlags = regexp.MustCompile(`^(collector\.[a-z]+$|web\.(listen-address|c
 // has their names as whole literals.
 func TestDocumentsNameWhatExists(t *testing.T) {
 	metrics := source(t, "collector") + source(t, "benchmark") + source(t, "internal/collect/census") + source(t, "internal/run/operator")
+	metrics += read(t, "deploy/helm/etcd-monitor/templates/_scope.tpl") // It has a label that is named like a metric.
 	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/change/ctl") + source(t, "internal/config")
 	for name, text := range documents(t) {
 		for _, found := range metric.FindAllString(text, -1) {

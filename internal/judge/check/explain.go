@@ -17,11 +17,12 @@ type Explanation struct {
 
 	Cause  ID
 	Deeper bool   // otherwise, Cause only reports the fault of the alert itself
-	Text   string // at most 1000 bytes, without measurements; it contains untrusted remote input
+	Text   string // at most MaxText bytes, without measurements; it contains untrusted remote input
 }
 
-// The limits of the parts of a text, in bytes. It becomes a label, and some stores take only 1024.
+// The limits of a text and its parts, in bytes. It becomes a label, and some stores take only 1024.
 const (
+	MaxText  = 1000
 	maxNames = 120
 	maxWords = 300
 	maxStep  = 400
@@ -112,6 +113,7 @@ func (s *Situation) explain(e Explanation, own, direct []*node) Explanation {
 	if step := s.firstStep(first.Finding); step != "" {
 		e.Text += " First step: " + shorten(step, maxStep)
 	}
+	e.Text = shorten(e.Text, MaxText)
 	return e
 }
 

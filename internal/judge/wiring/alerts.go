@@ -113,7 +113,7 @@ func (s *ruleSet) faultsOf(r *rule) (all []labels) {
 			}
 		}
 		return all
-	case r.Labels["kind"] == "alarm_active":
+	case strings.HasSuffix(r.Alert, "AlarmActive"):
 		return []labels{{"alarm": "NOSPACE"}, {"alarm": "CORRUPT"}}
 	case r.Labels["type"] == "high_latency" && s.canHave(r, "op") && !s.canHave(r, "job"):
 		return []labels{{"op": "write"}, {"op": "read_linearizable"}, {"op": "read_serializable"}}

@@ -9,6 +9,7 @@ const (
 	codeVersionUnsupported Code = "version_unsupported"
 	codeScrapeInterval     Code = "scrape_interval"
 	codeScrapeTimeout      Code = "scrape_timeout"
+	codeScrapeLimit        Code = "scrape_limit"
 	codeEvaluationInterval Code = "evaluation_interval"
 
 	codeTargetDown  Code = "target_down"

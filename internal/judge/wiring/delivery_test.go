@@ -180,6 +180,17 @@ func TestJudgeServers(t *testing.T) {
 		}
 	}
 
+	limited := func(global int, job string, own int) func(*facts) {
+		return func(f *facts) {
+			for i := range f.targets.value {
+				f.targets.value[i].ScrapePool = "ours"
+			}
+			f.settings = answerOf(parseSettings(fmt.Sprintf(`
+global: {evaluation_interval: 1m, label_value_length_limit: %d}
+scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, own)))
+		}
+	}
+
 	judgeAll(t, []judgeCase{
 		{name: "old Prometheus", codes: old, change: func(f *facts) { f.prometheus.version.value = "2.9.2" }},
 		{name: "old Alertmanager", codes: old, change: func(f *facts) { f.alertmanager.version.value = "0.24.0" }},
@@ -193,6 +204,9 @@ func TestJudgeServers(t *testing.T) {
 		{name: "too often", codes: "scrape_interval", says: "DEGRADED", change: scraped("1s", "1s")},
 		{name: "too seldom", codes: "scrape_interval", says: "UNHEALTHY", change: scraped("5m", "10s")},
 		{name: "impatient", codes: "scrape_timeout", change: scraped("15s", "5s")},
+		{name: "short labels", codes: "scrape_limit", change: limited(0, "ours", 200)},
+		{name: "short labels everywhere", codes: "scrape_limit", change: limited(200, "theirs", 1000)},
+		{name: "short labels for others", change: limited(200, "ours", 1000)},
 		{name: "one slow group", codes: "evaluation_interval", change: func(f *facts) {
 			f.loaded("EtcdQuorumLost").interval = model.Duration(3 * time.Minute)
 		}},

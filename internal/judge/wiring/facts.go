@@ -95,6 +95,7 @@ type target struct {
 	Labels                        labels
 	ScrapeURL, Health, LastError  string
 	ScrapeInterval, ScrapeTimeout string
+	ScrapePool                    string
 }
 
 // loadedRule is an element of /api/v1/rules. Its durations are in seconds.
@@ -112,16 +113,31 @@ type loadedRule struct {
 	scope *promql.Selector
 }
 
-// settings is what the configuration of Prometheus says about the labels of alerts.
+// settings is what the configuration of Prometheus says about the labels of series and alerts.
 type settings struct {
 	Global struct {
 		ExternalLabels     labels `yaml:"external_labels"`
 		EvaluationInterval string `yaml:"evaluation_interval"`
+		LabelLimit         int    `yaml:"label_value_length_limit"`
 	}
+	Jobs []struct {
+		Name       string `yaml:"job_name"`
+		LabelLimit int    `yaml:"label_value_length_limit"`
+	} `yaml:"scrape_configs"`
 	Alerting struct {
 		Relabelling   promql.Relabelling `yaml:"alert_relabel_configs"`
 		Alertmanagers []destination
 	}
+}
+
+// labelLimit returns the length of the longest label value that a job accepts, or 0 if it accepts all.
+func (s settings) labelLimit(job string) int {
+	for _, j := range s.Jobs {
+		if j.Name == job && j.LabelLimit > 0 {
+			return j.LabelLimit
+		}
+	}
+	return s.Global.LabelLimit
 }
 
 // destination is an element of `alerting.alertmanagers`.

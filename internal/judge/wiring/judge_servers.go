@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -107,6 +108,9 @@ func (j *judgement) judgeIntervals() {
 	})
 	for _, t := range listed {
 		j.judgeScrapes(t, exporters[t.Labels.address()])
+		if exporters[t.Labels.address()] {
+			j.judgeLabelLimit(t)
+		}
 	}
 
 	switch {
@@ -141,6 +145,17 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 			Text:   fmt.Sprintf("The scrape timeout of these jobs is %s, but a scrape takes longer when the quorum is lost.", timeout),
 			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", shortestTimeout),
 		}, job)
+	}
+}
+
+// judgeLabelLimit finds a limit that a healthy cluster stays within, but the text of a cause does not.
+func (j *judgement) judgeLabelLimit(exporter target) {
+	if limit := j.settings.value.labelLimit(exporter.ScrapePool); limit > 0 && limit < check.MaxText {
+		j.find(Finding{
+			Code: codeScrapeLimit, Severity: cluster.Critical,
+			Text:   fmt.Sprintf("These jobs accept labels of only %d bytes, so their scrapes can fail when the exporter reports a cause.", limit),
+			Advice: fmt.Sprintf("Set `label_value_length_limit` to at least %d.", check.MaxText),
+		}, exporter.Labels.only("job").String())
 	}
 }
 

@@ -1,14 +1,15 @@
 {{/* Warnings for NOTES.txt about the other rules in the cluster. */}}
 {{- define "etcd-monitor.warnings" -}}
-{{- if not .Values.prometheusOperator.labels }}
+{{- $values := .Values.prometheusOperator }}
+{{- if and (not $values.labels) (or .Release.IsInstall $values.ownClustersOnly) }}
 {{- range (lookup "monitoring.coreos.com/v1" "PrometheusRule" "" "").items | default list }}
 {{- if not (include "etcd-monitor.ours" (list $ .)) }}{{ include "etcd-monitor.warnings.about" (list $ .) }}{{ end }}
 {{- end }}
 
-{{- /* A user who sets the labels may have no right to read other namespaces, and lookup would fail. */}}
+{{- /* Without the right to read the rules of other namespaces, lookup would fail an upgrade that used to work. */}}
 {{- else if include "etcd-monitor.exporter" . }}
 
-With prometheusOperator.labels, the chart does not look for other rules. Check these yourself:
+The chart has not looked for other rules. Check these yourself:
 * Beside another release, alerts fire twice unless both set prometheusOperator.ownClustersOnly=true.
 * kube-prometheus-stack takes the exporter for an etcd unless it has defaultRules.rules.etcd=false.
 {{- end }}
