@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	match "github.com/prometheus/alertmanager/pkg/labels"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // faultLabels are those whose values are known only when an alert fires.
@@ -24,6 +26,14 @@ type possibleAlert struct {
 	dropped     bool
 	// open has the labels that can have any value.
 	open []string
+}
+
+// severity is the one with which the alert is sent, unless the site has names of its own for that.
+func (a possibleAlert) severity() cluster.Severity {
+	if sent := cluster.Severity(a.labels["severity"]); slices.Contains(severities, sent) {
+		return sent
+	}
+	return a.rule.severity()
 }
 
 func (a possibleAlert) canMatch(all matchers) bool {
@@ -181,6 +191,23 @@ func (j *judgement) send(own labels) (sent labels, dropped bool) {
 		sent, kept = j.destination.Apply(sent)
 	}
 	return sent, !kept
+}
+
+// goesElsewhere reports whether an alert is dropped for the given Alertmanager, but not for another.
+func (j *judgement) goesElsewhere(a possibleAlert) bool {
+	if !a.dropped {
+		return false
+	}
+
+	alerting := j.settings.value.Alerting
+	sent, kept := alerting.Relabelling.Apply(with(j.settings.value.Global.ExternalLabels, a.own))
+	return kept && slices.ContainsFunc(alerting.Alertmanagers, func(d destination) bool {
+		if d.Relabelling == nil {
+			return true
+		}
+		_, keptThere := d.Relabelling.Apply(sent)
+		return keptThere
+	})
 }
 
 // sent returns the alerts of the chosen rules that leave Prometheus.

@@ -67,6 +67,8 @@ func (f *facts) collectAlertmanager(ctx context.Context, c *client, p *prometheu
 	f.alertmanagerURL = c.base
 	f.alertmanager = state{version: answerOf(status.VersionInfo.Version, nil), reloadFailed: answerOf(c.reloadFailed(ctx))}
 	f.silences = answerOf(c.silences(ctx))
+	notOurs := url.Values{"filter": {fmt.Sprintf("origin!~%q", strings.Join(rules.Names, "|"))}}
+	f.others.err = c.apiV2(ctx, "alerts", notOurs, &f.others.value)
 
 	// Alertmanager forgets its alerts when it restarts.
 	if !status.Started.IsZero() && f.now.Sub(status.Started) > arrival {
@@ -92,8 +94,8 @@ var reloadMetric = regexp.MustCompile(`(?m)^alertmanager_config_last_reload_succ
 // reloadFailed reads Alertmanager's metrics, because its API shows only the configuration that is in use.
 func (c *client) reloadFailed(ctx context.Context) (bool, error) {
 	body, err := c.read(ctx, "/metrics", nil)
-	if err != nil {
-		return false, fmt.Errorf("/metrics: %w", err)
+	if err != nil { // A proxy that passes only the API may refuse this in any way.
+		return false, fmt.Errorf("%w: /metrics: %w", errNotReported, err)
 	}
 
 	found := reloadMetric.FindSubmatch(body)
@@ -115,10 +117,13 @@ func (c *client) silences(ctx context.Context) ([]silence, error) {
 	return filter(all, func(s silence) bool { return s.Status.State == "active" }), nil
 }
 
+// receivedAlert is an element of Alertmanager's /api/v2/alerts.
+type receivedAlert struct{ Labels labels }
+
 // transit has those of our alerts that have fired for long enough to arrive, and what Alertmanager has.
 type transit struct {
 	firing   []sample
-	received []struct{ Labels labels }
+	received []receivedAlert
 }
 
 func transitOf(ctx context.Context, p *prometheus, alertmanager *client) (t transit, err error) {

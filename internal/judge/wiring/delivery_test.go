@@ -106,6 +106,14 @@ func TestJudgeRoutes(t *testing.T) {
 			change: routedFirst("{receiver: nobody, matchers: [severity=none]}, " + watchdog + "}"),
 		},
 
+		{name: "the watchdog is muted", codes: "watchdog_lost", change: inTurn(
+			routedFirst(watchdog+"}"), inhibited("[{source_matchers: [severity=critical], target_matchers: [severity=none]}]"))},
+		{name: "pages go to another Alertmanager", codes: "alert-labels?", change: func(f *facts) {
+			f.alertmanagerURL = "http://a"
+			f.alerting(`{alertmanagers: [{}, {static_configs: [{targets: [a]}],
+  alert_relabel_configs: [{source_labels: [severity], regex: critical, action: drop}]}]}`)
+		}},
+
 		{name: "not at night", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [night]}")},
 		{name: "not in December", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [december]}")},
 		{name: "never", codes: nobody, change: routedFirst(page + "active_time_intervals: [past]}")},
@@ -122,7 +130,7 @@ func TestJudgeRoutes(t *testing.T) {
 		{name: "not arriving", codes: "alerts_not_arriving", change: firing},
 		{name: "not sent", change: inTurn(firing, relabelled("{source_labels: [alertname], regex: EtcdA, action: drop}"))},
 		{name: "arriving", change: inTurn(firing, func(f *facts) {
-			f.transit.value.received = []struct{ Labels labels }{{Labels: labels{"alertname": "EtcdA"}}}
+			f.transit.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
 		})},
 	})
 }
@@ -132,6 +140,10 @@ func TestJudgeMuting(t *testing.T) {
 	stack, inhibitor, forInfo := inhibited(stackInhibitions), foreignRule(infoInhibitor, alerts), routedFirst("{match: {severity: info}}")
 	ofWarnings := func(source, equal string) func(*facts) {
 		return inhibited(fmt.Sprintf("[{source_matchers: [%s], target_matchers: [severity=warning], equal: [%s]}]", source, equal))
+	}
+	ofPages := inhibited("[{source_matchers: [alertname=A], target_matchers: [severity=critical], equal: [node]}]")
+	fires := func(alert labels) func(*facts) {
+		return func(f *facts) { f.others.value = []receivedAlert{{Labels: alert}} }
 	}
 
 	judgeAll(t, []judgeCase{
@@ -150,6 +162,15 @@ func TestJudgeMuting(t *testing.T) {
 		{name: "InfoInhibitor, and a route for info", codes: others, change: inTurn(forInfo, stack, inhibitor)},
 		{name: "InfoInhibitor is off", change: inTurn(forInfo, stack)},
 		{name: "a label that both lack", codes: others, change: ofWarnings("severity=critical", "node")},
+		{name: "a source that may lack a label", says: "not about etcd", change: ofPages},
+		{name: "a source that lacks it", codes: "inhibitions_mute_pages", change: inTurn(ofPages, fires(labels{"alertname": "A"}))},
+		{name: "a source that has it", change: inTurn(ofPages, fires(labels{"alertname": "A", "node": "a"}))},
+		{name: "pages become warnings", change: relabelled("{source_labels: [severity], regex: critical, target_label: severity, replacement: warning}")},
+		{name: "a warning becomes a page", codes: "inhibitions_mute_pages", change: inTurn(
+			relabelled("{source_labels: [alertname], regex: EtcdMemberDown, target_label: severity, replacement: critical}"),
+			inhibited("[{source_matchers: [alertname=A], target_matchers: [alertname=EtcdMemberDown]}]"))},
+		{name: "the cluster under another label", change: inTurn(
+			relabelled("{source_labels: [cluster], target_label: etcd}"), ofWarnings("severity=critical", "etcd"))},
 		{name: "a maintenance", says: "not about etcd", change: ofWarnings("alertname=Maintenance", "")},
 		{name: "a watchdog", codes: "alerts_always_muted", change: inTurn(ofWarnings("alertname=A", "node"), foreignRule("A", "vector(1)"))},
 	})

@@ -39,6 +39,8 @@ type facts struct {
 	alertmanager    state
 	silences        answer[[]silence]
 	transit         answer[transit]
+	// others are the alerts in Alertmanager that are not ours.
+	others answer[[]receivedAlert]
 }
 
 // answer is a value, or the reason why it is unknown.

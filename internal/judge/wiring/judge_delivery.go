@@ -36,6 +36,10 @@ func (j *judgement) judgeDelivery() {
 		j.alerts = j.possibleAlerts()
 
 		j.judgeTransit()
+		if slices.ContainsFunc(j.alerts, j.goesElsewhere) {
+			j.skip(subjectAlertLabels, "relabelling sends some alerts only to another Alertmanager; check that one too")
+			j.alerts = slices.DeleteFunc(j.alerts, j.goesElsewhere)
+		}
 		j.judgeMerged()
 		j.judgeRoutes()
 		j.judgeHelpers()
@@ -225,6 +229,12 @@ func (j *judgement) judgeWatchdog() {
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text:   fmt.Sprintf("%s has a receiver, but goes to %s.", rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
 			Advice: fmt.Sprintf("Give %s a route without time intervals, before those that discard it.", all[0].labels),
+		})
+	case len(all) > 0 && len(filter(all, j.canBeMuted)) == len(all):
+		j.find(Finding{
+			Code: codeWatchdogLost, Severity: cluster.Warning,
+			Text:   rules.WatchdogAlert + " has a receiver, but a silence or an inhibition rule can mute it.",
+			Advice: fmt.Sprintf("Exempt %s from those.", all[0].labels),
 		})
 	}
 }

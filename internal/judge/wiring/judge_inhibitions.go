@@ -23,7 +23,11 @@ func (a possibleAlert) beside(r *rule) possibleAlert {
 
 // judgeMutedPages finds the inhibition rules that can mute a critical alert, and returns their positions.
 func (j *judgement) judgeMutedPages() (found []int) {
-	pages := j.sent((*rule).pages)
+	if j.others.err != nil {
+		j.skipUnlessOffered(subjectRoutes, "the alerts of others", j.others.err)
+	}
+
+	pages := filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && a.severity() == cluster.Critical })
 	var items []string
 	for n, i := range j.routing.value.Inhibitions {
 		var muted []string
@@ -56,16 +60,24 @@ func (i inhibition) item(position int, muted []string) string {
 	return fmt.Sprintf("rule %2d, for %s: %s", position+1, some(muted), foreign(i.String()))
 }
 
+func (j *judgement) canBeMuted(a possibleAlert) bool {
+	return slices.ContainsFunc(j.silences.value, func(s silence) bool { return matchAll(s.Matchers, a.labels) }) ||
+		slices.ContainsFunc(j.routing.value.Inhibitions, func(i inhibition) bool { return j.canMute(i, a) })
+}
+
 func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
 	if !page.canMatch(i.targets()) {
 		return false
+	}
+	if slices.ContainsFunc(j.others.value, func(a receivedAlert) bool { return i.lets(possibleAlert{labels: a.Labels}, page) }) {
+		return true
 	}
 	return i.foreignAlertCanMute(page) || slices.ContainsFunc(j.sets, func(set *setFacts) bool {
 		return slices.ContainsFunc(set.writers[alerts], func(r *rule) bool { return i.lets(page.beside(r), page) })
 	})
 }
 
-// lets reports whether the rule lets one of our alerts mute a target that it matches.
+// lets reports whether the rule lets an alert mute a target that it matches.
 func (i inhibition) lets(source, target possibleAlert) bool {
 	differs := func(name string) bool {
 		return source.labels[name] != target.labels[name] && !slices.Contains(source.open, name)

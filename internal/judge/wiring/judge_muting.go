@@ -137,9 +137,10 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	ofInfo := sources.name(infoInhibitor)
 	// A rule that names its source, such as a maintenance, is meant to mute what it does.
 	deliberate := !ofInfo && slices.ContainsFunc(sources, func(m *match.Matcher) bool { return m.Name != "severity" && !m.Matches("") })
+	byCluster := slices.ContainsFunc(i.Equal, j.namesCluster)
 	muted := filter(targets, func(a possibleAlert) bool {
-		related := slices.Contains(i.Equal, j.site.Label()) || slices.Contains(i.Equal, "instance") && a.labels["instance"] != ""
-		return ofInfo || !related && (!deliberate || i.foreignAlertCanMute(a))
+		related := byCluster || slices.Contains(i.Equal, "instance") && a.labels["instance"] != ""
+		return ofInfo || !related
 	})
 	if len(muted) == 0 {
 		return false
@@ -165,6 +166,13 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	return true
 }
 
+// namesCluster reports whether a label has the name of the cluster, which relabelling may have moved there.
+func (j *judgement) namesCluster(label string) bool {
+	return label == j.site.Label() || slices.ContainsFunc(j.alerts, func(a possibleAlert) bool {
+		return a.own[label] == "" && a.labels[label] != "" && a.labels[label] == a.own[j.site.Label()]
+	})
+}
+
 // selectsOurs reports whether a matcher asks for the name, the kind or the origin of one of our alerts.
 func (j *judgement) selectsOurs(m *match.Matcher) bool {
 	if !slices.Contains([]string{"alertname", "kind", "origin"}, m.Name) || m.Matches("other") {
@@ -178,7 +186,7 @@ func (j *judgement) selectsOurs(m *match.Matcher) bool {
 // worst returns how bad it is to lose these alerts.
 func worst(all []possibleAlert) cluster.Severity {
 	for _, severity := range []cluster.Severity{cluster.Critical, cluster.Warning} {
-		if slices.ContainsFunc(all, func(a possibleAlert) bool { return a.rule.severity() == severity }) {
+		if slices.ContainsFunc(all, func(a possibleAlert) bool { return a.severity() == severity }) {
 			return severity
 		}
 	}
