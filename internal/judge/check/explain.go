@@ -105,6 +105,15 @@ func (s *Situation) explain(e Explanation, own, direct []*node) Explanation {
 	slices.SortFunc(roots, func(a, b *node) int { return a.index - b.index })
 	first := roots[max(0, slices.IndexFunc(roots, func(n *node) bool { return e.Member != "" && n.Holder() == e.Member && !n.over() }))]
 
+	// The reader must learn of every member that is down, even of one that has a deeper cause.
+	for _, n := range own {
+		for _, c := range n.causes {
+			if c.ID == MemberDown && e.Member == "" {
+				roots = append(roots, c)
+			}
+		}
+	}
+
 	e.Cause = first.ID
 	e.Text = first.heading(e.Deeper) + " (" + named(first.ID, roots) + "): " + first.Words()
 	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.over() }); i >= 0 {
@@ -146,6 +155,8 @@ func (f Finding) heading(deeper bool) string {
 	case f.over():
 		return "Probable cause, no longer seen"
 	case f.ID.Has(Cause | Slowness):
+		return "Probable cause"
+	case f.Mismatch() && !f.forClients: // We do not see the handshakes of peers, which may well accept it.
 		return "Probable cause"
 	}
 	return "Cause"

@@ -151,11 +151,14 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 		return findOutWhatIsDown(s, f)
 	}
 
-	text := "While " + down[0] + " is down and not removed, etcd may refuse new members. On its host"
+	caution, hosts := "While "+down[0]+" is down and not removed, etcd may refuse new members.", "its host"
 	if len(down) > 1 {
-		text = "While members are down and not removed, etcd may refuse new members. On the hosts of " + display.List(down)
+		caution, hosts = "While members are down and not removed, etcd may refuse new members.", "the hosts of "+display.List(down)
 	}
-	return []display.Step{s.lookAtMember(text+", check whether the process has stopped, and why:", "df -h")}
+	if s.has(QuorumLost) { // This is the only step that the page has.
+		caution = "Do not remove members. Bring back " + display.List(down) + "."
+	}
+	return []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
 }
 
 // startOrRemove says what a member that has never started costs, which depends on its role.
