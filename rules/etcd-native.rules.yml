@@ -1176,7 +1176,7 @@ groups:
             {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
             The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-          command: '{{ if eq $labels.alarm "NOSPACE" }}etcd-monitor ctl --local repair nospace{{ else }}etcd-monitor diagnose{{ end }}'
+          command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -149,7 +149,7 @@ tests:
                 Member aa of east has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
                 until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster east was full.
-              command: etcd-monitor ctl --local repair nospace
+              command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
@@ -160,7 +160,7 @@ tests:
                 Member aa of prod has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
                 until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster prod was full.
-              command: etcd-monitor ctl --local repair nospace
+              command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -27,7 +27,7 @@ tests:
                 Member 1 of c has raised the alarm NOSPACE. The database is full: its size is 2.25GiB, and its quota
                 2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
               resolved: The database of etcd cluster c was full.
-              command: etcd-monitor ctl --local repair nospace
+              command: etcd-monitor diagnose
               run_on: the host of a member of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c

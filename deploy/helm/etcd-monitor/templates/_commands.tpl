@@ -14,18 +14,21 @@
 {{- $command := .annotations.command | replace " --config.file=/etc/etcd-monitor/etcd-monitor.yml" "" }}
 {{- $kubectl := print "kubectl -n " .root.Release.Namespace }}
 {{- $place := "a machine whose kubectl reaches the exporter" }}
+{{- /* With the name of the workload, kubectl would choose one pod, and prefer a healthy one. */}}
+{{- $pods := printf "app.kubernetes.io/name=%s,app.kubernetes.io/instance=%s" (include "etcd-monitor.application" .root) .root.Release.Name }}
+{{- $logs := print $kubectl " logs --prefix -l " $pods }}
 
 {{- if hasPrefix "journalctl " $command }}
-{{- $command = replace "journalctl -u etcd-monitor" (print $kubectl " logs " .workload) $command }}
+{{- $command = replace "journalctl -u etcd-monitor" (print $logs " --tail=-1") $command | replace "=-1 | tail -" "=" }}
 {{- else if hasPrefix "df " $command }}
 {{- /* The image has no other program than ours. */}}
 {{- $command = print $kubectl " get persistentvolumeclaims" }}
 {{- else if hasPrefix "etcd-monitor check config " $command }}
-{{- $command = print $kubectl " logs " .workload " | grep -i config | tail -3" }}
+{{- $command = print $logs " --tail=-1 | grep -i config" }}
 {{- else }}
-{{- /* A repair asks before it acts, and a file in the pod would be lost with it. */}}
+{{- /* A repair asks before it acts, and a file in the pod would be lost with it. A second paste must not empty the first file. */}}
 {{- $exec := ternary " exec -it " " exec " (contains "repair nospace" $command) }}
-{{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save now\.db(.*)` $command "save -${1} > now.db") }}
+{{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save now\.db(.*)` $command "save -${1} > now-$$(date +%s).db") }}
 {{- if hasPrefix "daemonset/" .workload }}
 {{- $place = print $place " (if the API server is down: in the container etcd-monitor of a control-plane node, with crictl exec)" }}
 {{- end }}
