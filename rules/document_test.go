@@ -56,7 +56,7 @@ Labels never contain measured values.
 |---|---|
 | ` + "`summary`" + ` | The cluster and the fault, in one line. |
 | ` + "`description`" + ` | The figures, and the consequences. |
-| ` + "`command`" + ` | The first command to run. In the exporter's set, it names the cluster and the configuration file: that of the package, or the one that was given to ` + "`render all`" + `, or with an absolute path to ` + "`render rules`" + `. Where either is missing, it refuses. The chart runs it in a pod. The native set knows no configuration, so its commands use the etcd of the host that they run on. |
+| ` + "`command`" + ` | The first command to run. In the exporter's set, it names the cluster and the configuration file: that of the package, or the one that was given to ` + "`render all`" + `, or with an absolute path to ` + "`render rules`" + `. Where either is missing, it refuses. So keep the endpoints in that file, and give each cluster its own name. The chart runs it in a pod. The native set knows no configuration, so its commands use the etcd of the host that they run on. |
 | ` + "`run_on`" + ` | Where to run that command. |
 | ` + "`resolved`" + ` | The fault in the past tense, for the message that the alert has ended. |
 

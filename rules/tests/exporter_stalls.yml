@@ -27,7 +27,7 @@ tests:
               summary: Member m1 of etcd cluster prod stalls repeatedly.
               description: m1 of prod stood still for seconds, 3 times in the last hour. Each stall can expire leases and cause an election.
               resolved: Member m1 of etcd cluster prod stalled repeatedly.
-              command: journalctl -u etcd --since=-1h | etcd-monitor explain
-              run_on: the host of a member of prod, as root
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
