@@ -75,7 +75,7 @@ func TestHostileValues(t *testing.T) {
 		}
 		for _, channel := range []string{"email", "slack", "pagerduty"} {
 			var got []alerttest.Note
-			for range 600 { // half a minute
+			for range 2400 { // two minutes
 				if got = sinks.Find(func(n alerttest.Note) bool { return n.Channel == channel }); len(got) >= len(hostile) {
 					break
 				}

@@ -134,10 +134,11 @@ func (s *Sinks) add(n Note) {
 	s.notes = append(s.notes, n)
 }
 
+// errorf fails the test unless its cleanup has begun, which may stop Alertmanager in the middle of a message.
 func (s *Sinks) errorf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ended {
+	if !s.ended && s.t.Context().Err() == nil {
 		s.t.Errorf(format, args...)
 	}
 }
