@@ -1,14 +1,13 @@
 package host
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Shape is the type of a value in the configuration file.
@@ -37,20 +36,8 @@ var onlyInFile = []string{
 	"allowed-cn", "allowed-hostname", "skip-client-san-verification",
 }
 
-// ParseYAML returns the top of the first document in a file. Its errors never quote the content.
-func ParseYAML(file string, text []byte) (*yaml.Node, error) {
-	docs, err := config.Documents(text, 1)
-	if err != nil {
-		line, _, _ := config.InvalidYAML(text, err)
-		return nil, fmt.Errorf("%s is not valid YAML", Origin{File: file, Line: line})
-	}
-	if len(docs) == 0 || len(docs[0].Content) == 0 {
-		return &yaml.Node{Kind: yaml.MappingNode}, nil
-	}
-	return docs[0].Content[0], nil
-}
-
-// Keys returns the settings in a configuration file of etcd.
+// Keys returns the settings in a configuration file of etcd. Its error says why etcd rejects the file, unless it is
+// [ErrUnread].
 func Keys(file string, text []byte) (keys []Setting, err error) {
 	top, err := ParseYAML(file, text)
 	if err != nil {
@@ -60,14 +47,22 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		return nil, errors.New(file + " does not have lines of the form key: value")
 	}
 
+	spellings := map[string]int{}
 	for key, value := range Pairs(top) {
-		prefix, isTLS := tlsSections[key.Value]
+		name := strings.ToLower(key.Value)
+		prefix, isTLS := tlsSections[name]
+		if spellings[name]++; spellings[name] > 1 && (isTLS || KindOf(name) != "") {
+			return nil, fmt.Errorf("%w: %s is there in two spellings", ErrUnread, name)
+		}
+
 		if !isTLS {
 			s := keyOf(file, key, value)
 			if slices.Contains(tlsKeys, strings.TrimPrefix(s.Name, "peer-")) {
 				s.Shape = Misplaced
 			}
-			keys = append(keys, s)
+			if value.Anchor == "" || KindOf(s.Name) != "" { // Otherwise, the key only holds a value for others.
+				keys = append(keys, s)
+			}
 			continue
 		}
 
@@ -76,6 +71,9 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		}
 		for key, value := range Pairs(value) {
 			s := keyOf(file, key, value)
+			if spellings[name+"."+s.Name]++; spellings[name+"."+s.Name] > 1 {
+				s.Value = Value{}
+			}
 			if slices.Contains(tlsKeys, s.Name) {
 				s.Name = prefix + s.Name
 			} else if !slices.Contains(onlyInFile, s.Name) {
@@ -84,84 +82,39 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 			keys = append(keys, s)
 		}
 	}
-	return slices.DeleteFunc(keys, func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) }), nil
+	return bounded(slices.DeleteFunc(keys, func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) })), nil
 }
 
 // TakesLines reports whether etcd would see a key in a line after the end of its configuration file. That is not
 // so in JSON, below indented keys, or after the end of the first document.
 func TakesLines(text []byte) bool {
-	const key = "appended"
+	const key = "test.outputdir" // It has the name of a flag, so it is kept however many keys there are.
 	keys, err := Keys("", slices.Concat(text, []byte("\n"+key+": true\n")))
 	return err == nil && len(keys) > 0 && keys[len(keys)-1].Name == key
 }
 
 // keyOf ignores the case of a key, as the package json does, through which etcd reads the file.
 func keyOf(file string, key, value *yaml.Node) Setting {
-	s := Setting{
-		Name: strings.ToLower(key.Value), Written: key.Value, Value: value.Value, Form: Key,
-		Origin: Origin{File: file, Line: key.Line}, Shape: shapeOf(value),
+	s := Setting{Name: strings.ToLower(key.Value), Written: key.Value, Form: Key, Origin: Origin{File: file, Line: key.Line}}
+	if KindOf(s.Name) == "" {
+		return s
 	}
 
-	switch s.Shape {
-	case Boolean:
-		if KindOf(s.Name) == Switch {
-			s.Value = fmt.Sprint(slices.Contains([]string{"true", "yes", "y", "on"}, strings.ToLower(value.Value)))
-		}
-	case List:
+	text := value.Value
+	switch s.Shape = shapeOf(value); {
+	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
+		return s
+	case s.Shape == Number, s.Shape == Boolean && KindOf(s.Name) == Switch:
+		asJSON, _ := json.Marshal(scalar(value)) // Only infinity fails, which is no whole number either.
+		text = string(asJSON)
+	case s.Shape == List:
 		var items []string
 		for _, item := range value.Content {
 			items = append(items, item.Value)
 		}
-		s.Value = strings.Join(items, ",")
+		text = strings.Join(items, ",")
 	}
+
+	s.Value = Known(text)
 	return s
-}
-
-// shapeOf follows YAML 1.1, as etcd does, in which yes and off are booleans.
-func shapeOf(n *yaml.Node) Shape {
-	switch tag := n.ShortTag(); {
-	case n.Kind == yaml.SequenceNode:
-		return List
-	case n.Kind == yaml.MappingNode:
-		return Section
-	case tag == "!!null":
-		return Null
-	case tag == "!!int", tag == "!!float":
-		return Number
-	case tag == "!!bool", n.Style == 0 && slices.Contains([]string{"yes", "no", "y", "n", "on", "off"}, strings.ToLower(n.Value)):
-		return Boolean
-	}
-	return Text
-}
-
-// IsText reports whether a value of YAML is a string.
-func IsText(n *yaml.Node) bool { return shapeOf(n) == Text }
-
-// Pairs returns the keys of a mapping with their values; none for anything else.
-func Pairs(n *yaml.Node) func(yield func(key, value *yaml.Node) bool) {
-	return func(yield func(key, value *yaml.Node) bool) {
-		for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
-			value := n.Content[i+1]
-			if value.Alias != nil {
-				value = value.Alias
-			}
-			if !yield(n.Content[i], value) {
-				return
-			}
-		}
-	}
-}
-
-// At returns the value at a path of keys; an empty node if there is none.
-func At(n *yaml.Node, path ...string) *yaml.Node {
-	for _, name := range path {
-		found := &yaml.Node{}
-		for key, value := range Pairs(n) {
-			if key.Value == name {
-				found = value
-			}
-		}
-		n = found
-	}
-	return n
 }

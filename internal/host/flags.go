@@ -56,6 +56,14 @@ func MinorsWith(flag string) []string {
 	return nil
 }
 
+// MinorsReading returns the versions that look at the value of a setting in the form that it has.
+func MinorsReading(s Setting) []string {
+	if s.Form == Variable && s.Name == "version" { // Later ones remove it from their environment.
+		return Minors[:1]
+	}
+	return MinorsWith(s.Name)
+}
+
 // FlagsOf returns the flags of a minor version, or those of all for "".
 func FlagsOf(minor string) []string {
 	all := slices.Sorted(maps.Keys(flags()))

@@ -208,8 +208,7 @@ type Log struct {
 
 // Name returns the name of the member, safe for display.
 func (m *Member) Name() string {
-	name, set := m.InUse().Lookup("name")
-	if name.Unresolved || !set && m.InUse().Partial {
+	if m.InUse().Get("name").Value.Unknown() {
 		return cluster.SafeLabel(cmp.Or(m.Site.Unit, "etcd"))
 	}
 	return cluster.SafeLabel(m.InUse().Value("name"))

@@ -30,9 +30,12 @@ type Leftover struct {
 
 // On reports whether the setting is a switch that is known to be on.
 func (s Setting) On() bool {
-	on, _ := strconv.ParseBool(s.Value) // What cannot be parsed is reported on its own.
-	return on && !s.Unresolved
+	on, _ := strconv.ParseBool(s.Value.text) // What cannot be parsed is reported on its own.
+	return on
 }
+
+// Off reports whether the setting is a switch that is known to be off. An unknown one is neither on nor off.
+func (s Setting) Off() bool { return !s.Value.Unknown() && !s.On() }
 
 // MayRunForced reports whether the process may have been started with --force-new-cluster.
 func (m *Member) MayRunForced() bool {

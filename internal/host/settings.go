@@ -30,6 +30,14 @@ type Word struct {
 	Unresolved bool
 }
 
+// Value returns a part of the word as a value.
+func (w Word) Value(part string) Value {
+	if w.Unresolved {
+		return Value{}
+	}
+	return Known(part)
+}
+
 // Form is the way in which a setting is given.
 type Form int
 
@@ -43,12 +51,11 @@ const (
 
 // Setting is one thing that etcd is told.
 type Setting struct {
-	Name       string // of the flag, without dashes
-	Written    string // as in --name, ETCD_NAME or name
-	Value      string
-	Form       Form
-	Origin     Origin
-	Unresolved bool
+	Name    string // of the flag, without dashes
+	Written string // as in --name, ETCD_NAME or name
+	Value   Value
+	Form    Form
+	Origin  Origin
 
 	NoValue bool  // a flag is the last argument
 	Shape   Shape // of a key
@@ -65,7 +72,7 @@ func (s Setting) Quoted() string {
 	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
 		return Hidden
 	}
-	return config.Quote(s.Value)
+	return config.Quote(s.Value.String())
 }
 
 // Settings is everything that one start of etcd is told.
@@ -73,6 +80,9 @@ type Settings struct {
 	All []Setting // in the order in which a later one replaces an earlier one
 	// Partial says that there may be more, so that nothing follows from what is missing.
 	Partial bool
+	// Presumed says that something which we cannot read may replace any of them, as a script may. They then show
+	// the likely way to the member, and no finding rests on them.
+	Presumed bool
 	// Proxies are the variables that send its requests to peers through a proxy, or keep them from it.
 	Proxies []Word
 }
@@ -83,7 +93,8 @@ type Settings struct {
 // It follows parse in etcd's server/etcdmain/config.go.
 func NewSettings(args, environment []Word) Settings {
 	var s Settings
-	for _, v := range environment {
+	var given []Setting
+	for _, v := range lastOfEach(environment, func(v Word) string { name, _, _ := strings.Cut(v.Text, "="); return name }) {
 		variable, value, _ := strings.Cut(v.Text, "=")
 		if slices.Contains([]string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}, strings.ToUpper(variable)) {
 			s.Proxies = append(s.Proxies, v)
@@ -94,44 +105,69 @@ func NewSettings(args, environment []Word) Settings {
 			} else {
 				name = strings.ToUpper(name) // No flag has that name, and etcd ignores it.
 			}
-			s.All = slices.DeleteFunc(s.All, func(earlier Setting) bool { return earlier.Written == variable })
-			s.All = append(s.All, Setting{
-				Name: strings.ReplaceAll(name, "_", "-"), Written: variable, Value: value, Form: Variable, Origin: v.Origin, Unresolved: v.Unresolved,
-			})
+			name = strings.ReplaceAll(name, "_", "-")
+			given = append(given, Setting{Name: name, Written: variable, Value: v.Value(value), Form: Variable, Origin: v.Origin})
 		}
 	}
 
 	for len(args) > 0 {
 		flag, length := flagAt(args)
-		if flag.Form == Operand && flag.Unresolved { // It may stand for any number of flags.
-			s.Partial = true
+		if args[0].Unresolved && KindOf(flag.Name) == "" { // It may stand for any flags, --config-file among them.
+			s.Partial, s.Presumed = true, true
 		} else if args[0].Text != "--" {
-			s.All = append(s.All, flag)
+			given = append(given, flag)
 		}
 		args = args[length:]
 	}
+
+	s.All = bounded(given)
 	return s
+}
+
+// maxSettings is more than twice the number of etcd's flags.
+const maxSettings = 400
+
+// bounded keeps only what etcd may use of far too many settings, so that a wrong file cannot keep the checks busy.
+func bounded(all []Setting) []Setting {
+	if len(all) <= maxSettings {
+		return all
+	}
+
+	all = slices.DeleteFunc(all, func(s Setting) bool { return KindOf(s.Name) == "" || s.Shape == Misplaced })
+	return lastOfEach(all, func(s Setting) Setting { return Setting{Name: s.Name, Form: s.Form} })
+}
+
+// lastOfEach returns the items that no later one with the same key replaces.
+func lastOfEach[T any, K comparable](all []T, key func(T) K) (last []T) {
+	seen := map[K]bool{}
+	for _, item := range slices.Backward(all) {
+		if k := key(item); !seen[k] {
+			seen[k], last = true, append(last, item)
+		}
+	}
+	slices.Reverse(last)
+	return last
 }
 
 // flagAt returns the first flag of a command line as Go's package flag reads it, and how many arguments it takes.
 func flagAt(args []Word) (s Setting, length int) {
 	first := args[0]
-	s = Setting{Origin: first.Origin, Unresolved: first.Unresolved}
+	s = Setting{Origin: first.Origin}
 	if len(first.Text) < 2 || first.Text[0] != '-' {
-		s.Form, s.Value = Operand, first.Text
+		s.Form, s.Value = Operand, first.Value(first.Text)
 		return s, 1
 	}
 
 	written, value, hasValue := strings.Cut(first.Text, "=")
-	s.Written, s.Name, s.Value = written, strings.TrimPrefix(written[1:], "-"), value
+	s.Written, s.Name, s.Value = written, strings.TrimPrefix(written[1:], "-"), first.Value(value)
 	switch kind := KindOf(s.Name); {
-	case hasValue:
+	case hasValue, first.Unresolved:
 	case kind == Switch:
-		s.Value = "true"
+		s.Value = Known("true")
 	case len(args) == 1 || kind == "" && strings.HasPrefix(args[1].Text, "-"):
 		s.NoValue = true
 	default:
-		s.Value, s.Unresolved = args[1].Text, args[1].Unresolved
+		s.Value = args[1].Value(args[1].Text)
 		return s, 2
 	}
 	return s, 1
@@ -139,7 +175,7 @@ func flagAt(args []Word) (s Setting, length int) {
 
 // ConfigFile returns the setting that names a configuration file. With one, etcd ignores all other flags and variables.
 func (s Settings) ConfigFile() (Setting, bool) {
-	file, ok := s.last("config-file", func(given Setting) bool { return given.Form != Key && given.Value != "" })
+	file, ok := s.last("config-file", func(given Setting) bool { return given.Form != Key && !given.Value.Absent() })
 	return file, ok
 }
 
@@ -148,7 +184,9 @@ func (s Settings) Lookup(name string) (Setting, bool) {
 	if _, fromFile := s.ConfigFile(); fromFile {
 		return s.last(name, func(given Setting) bool { return given.Form == Key && given.Shape != Misplaced && given.Shape != Null })
 	}
-	return s.last(name, func(given Setting) bool { return given.Form == Flag || given.Form == Variable && given.Value != "" })
+	return s.last(name, func(given Setting) bool {
+		return given.Form == Flag || (given.Form == Variable && !given.Value.Absent())
+	})
 }
 
 func (s Settings) last(name string, counts func(Setting) bool) (Setting, bool) {
@@ -180,25 +218,30 @@ var defaults = map[string]string{
 // Default is the origin of a setting that is not given.
 const Default = "etcd's default"
 
-// Get is Lookup with etcd's default. That is unresolved if the settings are partial.
+// Get is Lookup with etcd's default. That is unknown if the settings are partial.
 func (s Settings) Get(name string) Setting {
-	if given, ok := s.Lookup(name); ok && (given.Value != "" || given.Form == Flag && name != "data-dir") {
+	if given, ok := s.Lookup(name); ok && (!given.Value.Absent() || (given.Form == Flag && name != "data-dir")) {
 		return given
 	}
 
-	fallback := Setting{Name: name, Written: "--" + name, Value: defaults[name], Origin: Origin{File: Default}, Unresolved: s.Partial}
-	if name == "data-dir" {
-		fallback.Value = s.Value("name") + ".etcd"
+	fallback := Setting{Name: name, Written: "--" + name, Origin: Origin{File: Default}}
+	switch {
+	case s.Partial:
+	case name != "data-dir":
+		fallback.Value = Known(defaults[name])
+	case !s.Get("name").Value.Unknown():
+		fallback.Value = Known(s.Value("name") + ".etcd")
 	}
 	return fallback
 }
 
-// Value returns the value that etcd uses; "" if that is not known.
-func (s Settings) Value(name string) string {
-	if given := s.Get(name); !given.Unresolved {
-		return given.Value
-	}
-	return ""
+// Value returns a path, a name or an address to follow; "" if there is none to follow. That does not mean that etcd
+// has none, which only [Value.Absent] says.
+func (s Settings) Value(name string) string { return s.Get(name).Value.text }
+
+// Unknown returns the settings that etcd uses, and whose values only its start would show.
+func (s Settings) Unknown() []Setting {
+	return slices.DeleteFunc(s.Used(), func(used Setting) bool { return !used.Value.Unknown() || used.NoValue || KindOf(used.Name) == "" })
 }
 
 // On reports whether a switch is on.
@@ -209,5 +252,5 @@ var plainText = regexp.MustCompile(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
 // Plain reports whether the settings are only names, paths, numbers and addresses, in which nobody can hide a
 // sentence or a command for the reader of a report.
 func (s Settings) Plain() bool {
-	return !slices.ContainsFunc(s.All, func(given Setting) bool { return !plainText.MatchString(given.Written + given.Value) })
+	return !slices.ContainsFunc(s.All, func(given Setting) bool { return !plainText.MatchString(given.Written + given.Value.text) })
 }

@@ -31,7 +31,7 @@ func TestWhichSettingCounts(t *testing.T) {
 		{"--config-file f", "", "cert-file: a", "cert-file", " at etcd's default"},
 		{"--config-file f", "", "peer-transport-security:\n  auto-tls: yes", "peer-auto-tls", "true at file:2"},
 	} {
-		if s := settingsOf(c.args, c.environment, c.file).Get(c.flag); s.Value+" at "+s.Origin.String() != c.want {
+		if s := settingsOf(c.args, c.environment, c.file).Get(c.flag); s.Value.String()+" at "+s.Origin.String() != c.want {
 			t.Errorf("%+v: %s at %v", c, s.Value, s.Origin)
 		}
 	}

@@ -117,7 +117,11 @@ func (s Settings) ProxyFor(peer URL) (_ Word, proxied bool) {
 	proxy, except := variable(strings.ToUpper(peer.Scheme)+"_PROXY"), variable("NO_PROXY")
 	name, address, _ := strings.Cut(proxy.Text, "=")
 	_, exceptions, _ := strings.Cut(except.Text, "=")
+	if proxy.Value(address).Unknown() || except.Value(exceptions).Unknown() {
+		return Word{}, false
+	}
+
 	choose := (&httpproxy.Config{HTTPProxy: address, HTTPSProxy: address, NoProxy: exceptions}).ProxyFunc()
 	chosen, err := choose(&url.URL{Scheme: peer.Scheme, Host: net.JoinHostPort(peer.Host, peer.Port)})
-	return Word{Text: name, Origin: proxy.Origin}, err == nil && chosen != nil && !except.Unresolved
+	return Word{Text: name, Origin: proxy.Origin}, err == nil && chosen != nil
 }

@@ -117,7 +117,7 @@ var owners = []owner{
 	{library: "github.com/coreos/go-oidc", packages: "internal/run/httpserver", instead: "internal/run/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
 	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator rules internal/judge/wiring tools/mutate", instead: "what internal/config offers"},
-	{library: "go.yaml.in/yaml/v2", packages: "internal/run/httpserver", instead: "what internal/config offers"}, // to read the web configuration as the toolkit does
+	{library: "go.yaml.in/yaml/v2", packages: "internal/run/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
 	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/collect/diskbench", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},
 }

@@ -22,7 +22,7 @@ const scanLimit = 30 * time.Second
 // inspectData looks at the data directory from outside, and reads who its member is if that does not run.
 func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	name := c.Settings.Value("data-dir")
-	if name == "" || name == ".etcd" {
+	if name == "" {
 		c.Data.Unchecked = "its path is only known when etcd starts"
 		return
 	}

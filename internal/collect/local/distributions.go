@@ -74,7 +74,7 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 	reset := strings.ToUpper(string(name)) + "_CLUSTER_RESET"
 	given, _ := s.environment.lookup(reset)
 	r.once = map[string]host.Setting{
-		host.ClusterReset: {Name: host.ClusterReset, Written: reset, Value: given.Text, Form: host.Variable, Origin: given.Origin},
+		host.ClusterReset: {Name: host.ClusterReset, Written: reset, Value: given.Value(given.Text), Form: host.Variable, Origin: given.Origin},
 	}
 
 	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")

@@ -38,7 +38,7 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	case !running.On():
 	case c.InContainer:
 		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeptInContainer}
-	case c.Definition == "", next.Unresolved, inSystemd.unknown:
+	case c.Definition == "", next.Value.Unknown(), defined.Presumed, inSystemd.unknown:
 		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeeperNotVisible}
 	}
 }
@@ -84,8 +84,9 @@ func askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) 
 func (r *rancher) keep(s host.Setting) {
 	switch s.Name {
 	case "etcd-arg":
-		s.Name, s.Value, _ = strings.Cut(strings.TrimLeft(s.Value, "-"), "=")
-		s.Written, s.Value = s.Name, cmp.Or(s.Value, "true")
+		arg, _ := s.Value.Text()
+		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		s.Name, s.Written, s.Value = name, name, host.Known(cmp.Or(value, "true"))
 	case host.ForceNewCluster:
 		return // The server has no such option of its own.
 	}
@@ -100,7 +101,7 @@ func (r *rancher) keepKey(file string, key, value *yaml.Node) {
 
 	name := strings.TrimSuffix(key.Value, "+")
 	for _, n := range append([]*yaml.Node{value}, value.Content...) {
-		r.keep(host.Setting{Name: name, Written: name, Value: n.Value, Form: host.Key, Origin: host.Origin{File: file, Line: n.Line}})
+		r.keep(host.Setting{Name: name, Written: name, Value: host.Known(n.Value), Form: host.Key, Origin: host.Origin{File: file, Line: n.Line}})
 	}
 }
 
@@ -113,7 +114,7 @@ func (r *rancher) keepFlags(s service) {
 			if w.Text == written && name != host.ClusterReset && i+1 < len(s.command) {
 				value = s.command[i+1].Text
 			}
-			r.keep(host.Setting{Name: name, Written: written, Value: value, Origin: w.Origin})
+			r.keep(host.Setting{Name: name, Written: written, Value: w.Value(value), Origin: w.Origin})
 		}
 	}
 }
@@ -126,7 +127,7 @@ func (r *rancher) leftovers(c *candidate) {
 	if s := r.once[host.ClusterReset]; s.On() {
 		c.Resets = append(c.Resets, s)
 	}
-	if s := r.once[host.ClusterResetPath]; s.Value != "" {
+	if s := r.once[host.ClusterResetPath]; s.Value.Present() {
 		c.Resets = append(c.Resets, s)
 	}
 }

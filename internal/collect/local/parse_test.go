@@ -66,7 +66,7 @@ func TestEtcdInACommand(t *testing.T) {
 
 		got := ""
 		if _, settings, ok := etcdIn(command, nil); ok {
-			got = map[bool]string{true: "?", false: settings.Value("name")}[settings.Get("name").Unresolved]
+			got = map[bool]string{true: "?", false: settings.Value("name")}[settings.Get("name").Value.Unknown()]
 		}
 		if got != c.name {
 			t.Errorf("%q has the name %q, want %q", c.command, got, c.name)

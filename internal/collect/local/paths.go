@@ -156,18 +156,21 @@ func (m *machine) readConfigFiles(c *candidate) {
 
 func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content []byte, named bool) {
 	setting, named := s.ConfigFile()
-	if !named || setting.Unresolved {
+	name, known := setting.Value.Text()
+	if !known {
 		s.Partial = s.Partial || named
 		return host.File{}, nil, false
 	}
 
 	// Its keys are all that counts, so it no longer matters what else we could not see.
-	file, text := m.fileOf(c, setting.Value)
+	file, text := m.fileOf(c, name)
 	if why := m.accounts.otherWriter(file.OnHost, c.userOrRoot()); !c.confined() && text != nil && why != "" {
 		file.Unchecked, text = why, nil
 	}
-	keys, err := host.Keys(setting.Value, text)
-	if err != nil {
+	keys, err := host.Keys(name, text)
+	if errors.Is(err, host.ErrUnread) {
+		file.Unchecked = err.Error()
+	} else if err != nil {
 		file.Invalid = err.Error()
 	}
 	for i, key := range keys {

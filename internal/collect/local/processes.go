@@ -203,7 +203,7 @@ func (c *candidate) likeness(p *process) int {
 	its := p.settings()
 	same := func(name string) bool {
 		ours, set := c.Settings.Lookup(name)
-		return set && ours.Value == its.Value(name)
+		return set && ours.Value.Is(its.Value(name))
 	}
 	file, hasFile := c.Settings.ConfigFile()
 	itsFile, _ := its.ConfigFile()
@@ -211,12 +211,12 @@ func (c *candidate) likeness(p *process) int {
 	switch {
 	case elsewhere && !same("name") && !p.shares("mnt"): // Containers often have the same path for different data.
 		return notItsProcess
-	case hasFile && file.Value == itsFile.Value, same("data-dir"):
+	case hasFile && file.Value.Present() && file.Value == itsFile.Value, same("data-dir"):
 		return sameData
 	case same("name"):
 		return sameName
 	case elsewhere:
-	case c.Settings.Partial, its.Partial && len(its.All) == 0, len(its.All)+len(c.Settings.All) == 0:
+	case c.Settings.Partial, len(c.Settings.Unknown()) > 0, its.Partial && len(its.All) == 0, len(its.All)+len(c.Settings.All) == 0:
 		return onlyTheUser
 	}
 	return notItsProcess

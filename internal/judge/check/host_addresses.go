@@ -26,16 +26,16 @@ func (in *inspection) checkAddresses() {
 	case in.Data.HasLog && !in.checkStoredCluster():
 	case in.Data.HasLog:
 		in.checkStoredPeerURLs()
-	case in.Process == nil && in.Data.Unchecked == "":
+	case in.Process == nil && in.Data.Unchecked == "" && !in.Settings.Get("wal-dir").Value.Unknown():
 		in.checkInitialCluster()
 	}
 }
 
 // initialPeers returns the URLs of the other members in --initial-cluster, by their names.
 func (in *inspection) initialPeers() (names []string, urls []host.URL) {
-	initial := in.Settings.InitialCluster()
+	initial, own := in.Settings.InitialCluster(), in.Settings.Get("name").Value
 	for _, name := range slices.Sorted(maps.Keys(initial)) {
-		if u, err := host.ParseURL(initial[name][0]); err == nil && name != in.Settings.Value("name") && len(initial) > 1 {
+		if u, err := host.ParseURL(initial[name][0]); err == nil && own.Differs(host.Known(name)) && len(initial) > 1 {
 			names, urls = append(names, name), append(urls, u)
 		}
 	}
@@ -87,7 +87,7 @@ func (in *inspection) checkSockets() {
 		setting := in.Settings.Get(flag)
 		for _, u := range in.Settings.URLs(flag) {
 			socket, ok := u.Socket()
-			if !ok || setting.Unresolved {
+			if !ok {
 				continue
 			}
 
@@ -100,7 +100,7 @@ func (in *inspection) checkSockets() {
 				if absent = cmp.Or(absent, socket.Addr()); absent == socket.Addr() {
 					missing = append(missing, setting.String())
 				}
-			case twice >= 0 && !in.Settings.On("socket-reuse-port") && in.Process == nil:
+			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
 				in.add(AddressInUse, stopsStart, in.edit(setting, "Give each its own port, and do not list an address beside 0.0.0.0,"),
 					"%s of %v overlaps %s of %v", socket, setting, earlier[twice].socket, earlier[twice].by)
 			case held && !in.runs() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
@@ -120,7 +120,7 @@ func (in *inspection) checkSockets() {
 func (in *inspection) checkAdvertised() {
 	for _, s := range sides {
 		advertised, listen := in.Settings.Get(s.advertised), in.Settings.Get(s.listen[0])
-		if advertised.Origin.File == host.Default || advertised.Unresolved || listen.Unresolved {
+		if advertised.Origin.File == host.Default || listen.Value.Unknown() {
 			continue
 		}
 
@@ -164,7 +164,7 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 // checkInitialCluster follows VerifyBootstrap in etcd's server/config/config.go, which only a member without data passes through.
 func (in *inspection) checkInitialCluster() {
 	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
-	if list.Value == "" || list.Unresolved || name.Unresolved || own.Unresolved {
+	if !list.Value.Present() || name.Value.Unknown() || own.Value.Unknown() {
 		return
 	}
 	wrong := func(format string, args ...any) {
@@ -183,7 +183,7 @@ func (in *inspection) checkInitialCluster() {
 			case slices.Contains(all, u):
 				wrong("%v has %s twice", list, u)
 				return
-			case member == name.Value:
+			case name.Value.Is(member):
 				its = append(its, u)
 			}
 			all = append(all, u)
@@ -217,7 +217,7 @@ func (in *inspection) checkStoredPeerURLs() {
 	}
 
 	advertised := host.Texts(in.Settings.URLs(own.Name))
-	if !set || own.Unresolved || len(listed.PeerURLs) == 0 || slices.Equal(slices.Sorted(slices.Values(listed.PeerURLs)), advertised) {
+	if !set || own.Value.Unknown() || len(listed.PeerURLs) == 0 || slices.Equal(slices.Sorted(slices.Values(listed.PeerURLs)), advertised) {
 		return
 	}
 	in.add(PeerURLChanged, stopsNothing,

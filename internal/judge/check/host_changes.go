@@ -27,7 +27,7 @@ func (in *inspection) checkChanges() {
 
 	var changes []string
 	for _, next := range in.Settings.Used() {
-		if now := in.Process.Settings.Get(next.Name); compared(next.Name) && !next.Unresolved && now.Value != next.Value {
+		if now := in.Process.Settings.Get(next.Name); compared(next.Name) && now.Value.Differs(next.Value) {
 			changes = append(changes, next.String()+" is "+next.Quoted()+", but it runs "+runningWith(now))
 		}
 	}
@@ -37,7 +37,7 @@ func (in *inspection) checkChanges() {
 		}
 	}
 	if file, _ := in.Process.Settings.ConfigFile(); in.Process.FileChanged {
-		changes = append(changes, file.Value+" has changed since it started")
+		changes = append(changes, file.Value.String()+" has changed since it started")
 	}
 
 	if len(changes) > 0 {
@@ -46,7 +46,7 @@ func (in *inspection) checkChanges() {
 }
 
 func runningWith(s host.Setting) string {
-	if s.Value == "" {
+	if s.Value.Absent() {
 		return "without it"
 	}
 	return "with " + strings.Replace(s.Quoted(), host.Hidden, "another one", 1)

@@ -40,7 +40,7 @@ func (in *inspection) checkFiles() {
 			whole = in.checkTLSFile(s, name) && whole
 		}
 		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
-		if encrypted && in.Settings.On(asks.Name) && authority.Value == "" && !authority.Unresolved && !in.Settings.On(s.prefix+"auto-tls") {
+		if encrypted && in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
 			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" beside it"),
 				"it has %v but no %s, so it accepts only certificates of public authorities", asks, authority.Name)
 		}
@@ -53,7 +53,7 @@ func (in *inspection) checkFiles() {
 	switch {
 	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
 		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", log.Name, setting)
-	case log.NoDirectory && !in.Prepared && !in.Settings.On("enable-log-rotation"):
+	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
 		in.add(LoggingInvalid, stopsStart, do("Create that directory, for the user of etcd."), "the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
 		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"), "it may not write %s, its %v: %s", log.Name, setting, refused(log.Refused))
@@ -77,12 +77,12 @@ func (in *inspection) checkWALDir() {
 
 // checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
 func (in *inspection) checkTLSFlags(s side) bool {
-	if in.Settings.On(s.prefix+"auto-tls") || in.Settings.Partial {
+	if !in.Settings.Get(s.prefix + "auto-tls").Off() {
 		return true
 	}
 
 	for _, name := range []string{s.prefix + "cert-file", s.prefix + "key-file"} {
-		if missing := in.Settings.Get(name); missing.Value == "" && !missing.Unresolved {
+		if missing := in.Settings.Get(name); missing.Value.Absent() {
 			url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
 			in.add(CertificateFiles, stopsStart, in.edit(url, "Set "+name+", or use http"), "%v has https, but %s is not set", url, name)
 			return false
@@ -169,7 +169,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	}
 
 	authority := in.Files[s.prefix+"trusted-ca-file"]
-	_, ownClientCertificate := in.Files[s.prefix+"client-cert-file"]
+	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == stopsPeers; {
 	case in.now.After(leaf.NotAfter):
 		if renew := in.Site.Renew(); renew != nil {
@@ -180,7 +180,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		unusable("is not valid before %s UTC, which may also be the fault of this host's clock", leaf.NotBefore.UTC().Format(time.DateTime))
 	case !host.Allows(leaf, x509.ExtKeyUsageServerAuth):
 		unusable("is not for a server: it lacks the usage serverAuth")
-	case peers && len(authority.Certificates) > 0 && !ownClientCertificate && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
+	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
 		unusable("lacks the usage clientAuth, without which the other members reject it")
 	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))

@@ -14,7 +14,8 @@ import (
 // This file follows parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
 
 func (in *inspection) checkDefinition() {
-	for _, f := range in.Flaws {
+	const maxFlaws = 20 // A file that has more is not the one that was meant.
+	for _, f := range in.Flaws[:min(len(in.Flaws), maxFlaws)] {
 		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
 		if f.Origin.File != "" {
 			clause += " (" + f.Origin.String() + ")"
@@ -39,7 +40,7 @@ func (in *inspection) checkDefinition() {
 // edit returns the step that changes a setting where it is written.
 func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
-	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && s.Origin.File == file.Value {
+	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {
 		text = strings.TrimSuffix(what, ",") + "."
 	}
 	if s.Origin.Line == 0 || in.Site.Name != platform.Systemd && in.Site.Name != platform.Debian {
@@ -59,7 +60,7 @@ func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ..
 
 // checkSettings returns false if the settings are unknown, so that the other checks would judge defaults.
 func (in *inspection) checkSettings() (known bool) {
-	if !in.checkCommandLine() {
+	if in.Settings.Presumed || !in.checkCommandLine() {
 		return false
 	}
 
@@ -75,8 +76,8 @@ func (in *inspection) checkSettings() (known bool) {
 	in.checkIgnored()
 	before := len(in.flaws)
 	for _, s := range in.Settings.Used() {
-		if in.knows(s.Name) && !s.Unresolved && !s.NoValue {
-			in.checkValue(s)
+		if text, _ := s.Value.Text(); in.reads(s) && !s.Value.Unknown() {
+			in.checkValue(s, text)
 		}
 	}
 	if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
@@ -99,6 +100,26 @@ func (in *inspection) minor() string {
 func (in *inspection) knows(flag string) bool {
 	minors := host.MinorsWith(flag)
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
+}
+
+// lacks reports whether the member certainly does not have a flag. Our 3.4 is an early one, and later releases
+// got flags of 3.5.
+func (in *inspection) lacks(flag string) bool {
+	newer := in.Version != "" && in.minor() == ""
+	return !in.knows(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
+}
+
+// reads reports whether the member certainly looks at the value of a setting. A version that lacks a flag rejects
+// it, but passes over its variable and its key.
+func (in *inspection) reads(s host.Setting) bool {
+	switch minors := host.MinorsReading(s); {
+	case in.minor() != "":
+		return slices.Contains(minors, in.minor())
+	case s.Form == host.Flag:
+		return len(minors) > 0
+	default:
+		return len(minors) == len(host.Minors)
+	}
 }
 
 // hint says what an unknown name may have been meant to be, in the spelling of that setting.
@@ -134,31 +155,30 @@ var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
 // checkCommandLine returns false after an argument at which etcd would stop, because the rest may be misread.
 func (in *inspection) checkCommandLine() bool {
-	newer := in.Version != "" && in.minor() == ""
 	_, fromFile := in.Settings.ConfigFile()
 	before, previous := len(in.flaws), host.Setting{}
 	for _, s := range in.Settings.All {
-		_, variableToo := in.variable(s.Name)
+		text, _ := s.Value.Text()
+		v, variableToo := in.variable(s.Name)
 		switch {
-		case s.Form == host.Operand && len(in.flaws) == before && directive.MatchString(s.Value):
+		case s.Form == host.Operand && len(in.flaws) == before && directive.MatchString(text):
 			in.reject(FlagUnknown, s, "Remove the backslash from the end of the line before that one",
-				"the line before %v ends with a backslash, so %s has become an argument of etcd", s.Origin, directive.FindString(s.Value))
-		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch && wrongType(s, host.Switch) == "":
+				"the line before %v ends with a backslash, so %s has become an argument of etcd", s.Origin, directive.FindString(text))
+		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
 			in.reject(FlagUnknown, s, "Join them with =", "the value of %v follows a space, but a switch takes it only after =", previous)
 		case s.Form == host.Operand && len(in.flaws) == before:
 			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
-		case s.Form != host.Flag, s.Unresolved && s.Value == "" && host.KindOf(s.Name) == "":
-		case !in.knows(s.Name) && !newer:
+		case s.Form != host.Flag:
+		case in.lacks(s.Name):
 			written := s.Written
 			if i := strings.IndexAny(written, " \t"); i >= 0 { // A value is in the same argument, and may be a secret.
 				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
 				break
 			}
 			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.etcd(), s, in.hint(s))
-		case s.NoValue:
+		case s.NoValue && in.knows(s.Name):
 			in.reject(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
-		case variableToo && !fromFile:
-			v, _ := in.variable(s.Name)
+		case variableToo && !fromFile && !v.Value.Unknown() && in.reads(v):
 			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
 		}
 		previous = s
@@ -168,10 +188,11 @@ func (in *inspection) checkCommandLine() bool {
 
 // shown returns a stray argument for a message, unless it may be the value of a secret.
 func shown(s, previous host.Setting) string {
-	if previous.Quoted() != config.Quote(previous.Value) || strings.Contains(s.Value, "password") || strings.Contains(s.Value, "token") {
+	text := s.Value.String()
+	if previous.Quoted() == host.Hidden || strings.Contains(text, "password") || strings.Contains(text, "token") {
 		return ""
 	}
-	return ": " + config.Quote(s.Value)
+	return ": " + config.Quote(text)
 }
 
 func (in *inspection) variable(name string) (host.Setting, bool) {
@@ -188,21 +209,21 @@ func (in *inspection) checkIgnored() {
 	for _, s := range in.Settings.All {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
-		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || s.Value == ""):
+		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
 		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
 		case s.Shape == host.Misplaced:
 			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
 				"and peer-transport-security, without peer-, and no others do", s)
-		case s.Form != host.Flag && !in.knows(s.Name) && !in.InContainer && (in.Version == "" || in.minor() != ""):
+		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
 			in.add(SettingIgnored, stopsNothing, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",
 				in.etcd(), s, in.hint(s))
-		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value != s.Value):
+		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value.Differs(s.Value)):
 			beside = append(beside, s.String())
 		}
 	}
 
 	if len(beside) > 0 {
-		in.add(SettingIgnored, stopsNothing, do("Write these settings into "+file.Value+", or remove them."),
+		in.add(SettingIgnored, stopsNothing, do("Write these settings into "+file.Value.String()+", or remove them."),
 			"etcd ignores %s, because it takes all settings from its configuration file %s", display.List(beside), file.Value)
 	}
 }

@@ -24,37 +24,37 @@ var choices = map[string]struct {
 	"tls-max-version":       {TLSSettingsInvalid, []string{"TLS1.2", "TLS1.3"}},
 }
 
-func (in *inspection) checkValue(s host.Setting) {
+func (in *inspection) checkValue(s host.Setting, value string) {
 	invalid := func(id ID, why string) { in.reject(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why) }
 
 	kind, choice := host.KindOf(s.Name), choices[s.Name]
 	if strings.HasSuffix(s.Name, "-urls") { // In the file, they are one string.
 		kind = host.URLs
 	}
-	if why := wrongType(s, kind); why != "" {
+	if why := wrongType(s, value, kind); why != "" {
 		invalid(SettingInvalid, why)
 		return
 	}
 
 	switch {
-	case s.Value == "" && (s.Form == host.Key || kind != host.URLs):
+	case value == "" && (s.Form == host.Key || kind != host.URLs):
 	case kind == host.URLs && s.Name != "cors":
-		for text := range strings.SplitSeq(s.Value, ",") {
-			if why := wrongURL(s.Name, text); why != "" && s.Value != "" {
+		for text := range strings.SplitSeq(value, ",") {
+			if why := wrongURL(s.Name, text); why != "" && value != "" {
 				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
 				return
 			}
 		}
-	case choice.values != nil && !slices.Contains(choice.values, s.Value) && (s.Name != "log-level" || !slices.Contains(choice.values, strings.ToLower(s.Value))):
+	case choice.values != nil && !slices.Contains(choice.values, value) && (s.Name != "log-level" || !slices.Contains(choice.values, strings.ToLower(value))):
 		invalid(choice.id, "but must be one of "+strings.Join(slices.DeleteFunc(slices.Clone(choice.values), isOutdatedChoice), ", "))
-	case s.Name == "auto-compaction-retention" && !isRetention(s.Value):
+	case s.Name == "auto-compaction-retention" && !isRetention(value):
 		invalid(SettingInvalid, "but must be a number of hours or revisions, or a duration such as 30m")
-	case s.Name == "auth-token" && !isTokenProvider(s.Value):
+	case s.Name == "auth-token" && !isTokenProvider(value):
 		invalid(TokenSettingsInvalid, "but must be simple, or jwt with sign-method and keys")
 	case s.Name == "feature-gates":
-		in.checkGates(s)
+		in.checkGates(s, value)
 	case s.Name == "cipher-suites":
-		for name := range strings.SplitSeq(s.Value, ",") {
+		for name := range strings.SplitSeq(value, ",") {
 			if !isCipherSuite(name) {
 				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written, "%v has %s, which is not Go's name of a cipher suite", s, config.Quote(name))
 			}
@@ -68,8 +68,8 @@ var gates = []string{
 	"PriorityRequest", "SetMemberLocalAddr", "StopGRPCServiceOnDefrag", "TxnModeWriteWithSharedBuffer",
 }
 
-func (in *inspection) checkGates(s host.Setting) {
-	for entry := range strings.FieldsFuncSeq(s.Value, func(r rune) bool { return r == ',' }) {
+func (in *inspection) checkGates(s host.Setting, list string) {
+	for entry := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		gate, value, _ := strings.Cut(entry, "=")
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
 			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v has %s, without =true or =false", s, config.Quote(entry))
@@ -90,18 +90,18 @@ func isOutdatedChoice(value string) bool {
 
 // wrongType says why a value does not fit the kind of its flag; "" if it does. The configuration file goes
 // through JSON, where a duration is a number, and nothing is converted from a string.
-func wrongType(s host.Setting, kind host.Kind) string {
-	_, notSwitch := strconv.ParseBool(s.Value)
-	_, notInteger := strconv.ParseInt(s.Value, 0, 64)
-	_, notUnsigned := strconv.ParseUint(s.Value, 0, 64)
-	_, notDuration := time.ParseDuration(s.Value)
+func wrongType(s host.Setting, value string, kind host.Kind) string {
+	_, notSwitch := strconv.ParseBool(value)
+	_, notInteger := strconv.ParseInt(value, 0, 64)
+	_, notUnsigned := strconv.ParseUint(value, 0, 64)
+	_, notDuration := time.ParseDuration(value)
 
 	if s.Form == host.Key {
 		list := slices.Contains([]string{"log-outputs", "cipher-suites"}, s.Name)
 		switch {
 		case kind == host.Switch && s.Shape != host.Boolean:
 			return "but must be true or false, without quotes"
-		case (kind == host.Integer || kind == host.Unsigned) && s.Shape != host.Number, kind == host.Unsigned && strings.HasPrefix(s.Value, "-"):
+		case (kind == host.Integer || kind == host.Unsigned) && s.Shape != host.Number, kind == host.Unsigned && strings.HasPrefix(value, "-"):
 			return "but must be a whole number, without quotes or a unit"
 		case kind == host.Duration && s.Shape != host.Number:
 			return "but in this file a duration is a number of nanoseconds"
@@ -162,38 +162,39 @@ func isCipherSuite(name string) bool {
 
 func (in *inspection) checkCombinations() {
 	settings := in.Settings
-	listen, listens := settings.Lookup("listen-client-urls")
-	if _, advertises := settings.Lookup("advertise-client-urls"); listens && !advertises && listen.Form != host.Key && !settings.Partial {
+	listen, _ := settings.Lookup("listen-client-urls")
+	if _, advertises := settings.Lookup("advertise-client-urls"); listen.Value.Present() && !advertises && listen.Form != host.Key && !settings.Partial {
 		in.reject(URLInvalid, listen, "Add --advertise-client-urls beside it", "%v needs --advertise-client-urls, which is not set", listen)
 	}
 
-	initial, listed := settings.Lookup("initial-cluster")
+	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
-		if other := settings.Get(name); listed && initial.Value != "" && other.Value != "" && in.knows(name) {
+		if other := settings.Get(name); initial.Value.Present() && other.Value.Present() && in.reads(other) {
 			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which exclude each other", initial, other)
 		}
 	}
 
 	// Only the flag has a default in 3.5.
-	if retention := settings.Get("auto-compaction-retention"); in.minor() == "3.5" && retention.Form == host.Key && retention.Value != "0" &&
-		settings.Value("auto-compaction-mode") == "" {
+	if retention := settings.Get("auto-compaction-retention"); in.minor() == "3.5" && retention.Form == host.Key &&
+		retention.Value.Differs(host.Known("0")) && settings.Get("auto-compaction-mode").Value.Absent() {
 		in.reject(SettingsConflict, retention, "Add auto-compaction-mode: periodic beside it", "%v needs auto-compaction-mode, which is not set", retention)
 	}
 
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
-	if oldest.Value == "TLS1.3" && ciphers.Value != "" {
+	onlyNewest := oldest.Value.Is("TLS1.3") && in.reads(oldest)
+	if onlyNewest && ciphers.Value.Present() {
 		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v is only for TLS1.2, which %v rules out", ciphers, oldest)
 	}
-	if newest := settings.Get("tls-max-version"); oldest.Value == "TLS1.3" && newest.Value == "TLS1.2" {
+	if newest := settings.Get("tls-max-version"); onlyNewest && newest.Value.Is("TLS1.2") {
 		in.reject(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is below %v", newest, oldest)
 	}
 }
 
 func (in *inspection) checkTiming() {
 	heartbeat, election := in.Settings.Get("heartbeat-interval"), in.Settings.Get("election-timeout")
-	beat, err := strconv.ParseUint(heartbeat.Value, 0, 32)
-	timeout, timeoutErr := strconv.ParseUint(election.Value, 0, 32)
-	if err != nil || timeoutErr != nil || heartbeat.Unresolved || election.Unresolved {
+	beat, err := strconv.ParseUint(in.Settings.Value(heartbeat.Name), 0, 32)
+	timeout, timeoutErr := strconv.ParseUint(in.Settings.Value(election.Name), 0, 32)
+	if err != nil || timeoutErr != nil {
 		return
 	}
 

@@ -15,9 +15,11 @@ var valueCases = hostCases{
 		{name: "no value", given: flags("--snapshot-count"), finds: critical, says: "has no value"},
 		{name: "yes for a flag", given: flags("--enable-pprof=yes"), finds: critical, says: "true or false"},
 		{
-			name: "a version, which etcd takes for its switch --version", given: variables("ETCD_VERSION=3.6.4"),
+			name: "a version, which 3.4 takes for its switch --version", given: all(neverStarted, release("3.4"), variables("ETCD_VERSION=3.4.23")),
 			finds: critical, says: "true or false",
 		},
+		{name: "a version, which later releases pass over", given: variables("ETCD_VERSION=3.6.4")},
+		{name: "a variable that only some releases read", given: all(release(""), variables("ETCD_ENABLE_V2=yes"))},
 		{name: "yes for a key", given: configFile("enable-pprof: yes")},
 		{name: "a switch in quotes", given: configFile("enable-pprof: 'true'"), finds: critical, says: "without quotes"},
 		{name: "a number in quotes", given: configFile("snapshot-count: '5'"), finds: critical, says: "without quotes"},

@@ -202,8 +202,8 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 		return denied(denials[0])
 	case in.Connection.NoCertificate && rejected:
 		authority := "its authority"
-		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value != "" {
-			authority = file.Value + ", its " + file.String()
+		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value.Present() {
+			authority = file.Value.String() + ", its " + file.String()
 		}
 
 		return &Finding{

@@ -1,0 +1,154 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	yaml2 "go.yaml.in/yaml/v2"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// etcd and the kubelet read YAML with version 2 of the library, which does not tell lines. So version 4 finds the
+// keys, and version 2 decides what is invalid, and which type a value has.
+
+// ErrUnread marks YAML that may be valid, and whose meaning we do not know.
+var ErrUnread = errors.New("its YAML is too unusual to be judged")
+
+// ParseYAML returns the top of the first document in a file, without aliases, merges and replaced keys. Its errors
+// never quote the content.
+func ParseYAML(file string, text []byte) (*yaml.Node, error) {
+	docs, err := config.Documents(text, 1)
+	if err != nil {
+		if yaml2.Unmarshal(text, new(any)) == nil {
+			return nil, ErrUnread
+		}
+		line, _, _ := config.InvalidYAML(text, err)
+		return nil, fmt.Errorf("%s is not valid YAML", Origin{File: file, Line: line})
+	}
+	if len(docs) == 0 || len(docs[0].Content) == 0 {
+		return &yaml.Node{Kind: yaml.MappingNode}, nil
+	}
+
+	r := resolver{left: 2*len(text) + 64<<10}
+	top := r.resolve(docs[0].Content[0], 0)
+	if r.left < 0 {
+		return nil, ErrUnread
+	}
+	return top, nil
+}
+
+// resolver copies a document. Aliases can make a small one huge or endless, so it has a budget.
+type resolver struct {
+	left int // in bytes of values, and one for each node
+}
+
+func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
+	const maxDepth = 64
+	if n.Alias != nil {
+		n = n.Alias
+	}
+	if r.left -= 1 + len(n.Value); depth > maxDepth {
+		r.left = -1
+	}
+	if r.left < 0 || len(n.Content) == 0 {
+		return n
+	}
+
+	copied := *n
+	copied.Content = nil
+	for _, child := range n.Content {
+		if r.left >= 0 {
+			copied.Content = append(copied.Content, r.resolve(child, depth+1))
+		}
+	}
+	if n.Kind == yaml.MappingNode && r.left >= 0 {
+		copied.Content = merged(&copied)
+	}
+	return &copied
+}
+
+// merged returns the content of a mapping in which each key is only once. In version 2, the last one counts, even
+// if it comes from a merge. Of a list of merges, the first counts.
+func merged(mapping *yaml.Node) []*yaml.Node {
+	var pairs [][]*yaml.Node
+	for key, value := range Pairs(mapping) {
+		if key.Value != "<<" || key.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
+			pairs = append(pairs, []*yaml.Node{key, value})
+			continue
+		}
+
+		sources := []*yaml.Node{value}
+		if value.Kind == yaml.SequenceNode {
+			sources = value.Content
+		}
+		for _, source := range slices.Backward(sources) {
+			for key, value := range Pairs(source) {
+				pairs = append(pairs, []*yaml.Node{key, value})
+			}
+		}
+	}
+	return slices.Concat(lastOfEach(pairs, func(pair []*yaml.Node) string { return pair[0].Value })...)
+}
+
+// scalar returns a value with the type that it has in version 2, where yes and off are booleans.
+func scalar(n *yaml.Node) any {
+	const longestNumber = 64
+	var typed struct{ V any }
+	if n.Style != 0 || len(n.Value) > longestNumber || yaml2.Unmarshal([]byte("v: "+n.Value), &typed) != nil {
+		return n.Value
+	}
+	return typed.V
+}
+
+func shapeOf(n *yaml.Node) Shape {
+	switch n.Kind {
+	case yaml.SequenceNode:
+		return List
+	case yaml.MappingNode:
+		return Section
+	}
+
+	switch scalar(n).(type) {
+	case nil:
+		return Null
+	case bool:
+		return Boolean
+	case int, int64, uint64, float64:
+		return Number
+	}
+	return Text
+}
+
+// IsText reports whether a value of YAML can be read as a string, which an empty one can.
+func IsText(n *yaml.Node) bool { return slices.Contains([]Shape{Text, Null}, shapeOf(n)) }
+
+// IsTrue reports whether a value of YAML is true, in any of its spellings.
+func IsTrue(n *yaml.Node) bool { return scalar(n) == true }
+
+// Pairs returns the keys of a mapping with their values; none for anything else.
+func Pairs(n *yaml.Node) func(yield func(key, value *yaml.Node) bool) {
+	return func(yield func(key, value *yaml.Node) bool) {
+		for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+			if !yield(n.Content[i], n.Content[i+1]) {
+				return
+			}
+		}
+	}
+}
+
+// At returns the value at a path of keys; an empty node if there is none.
+func At(n *yaml.Node, path ...string) *yaml.Node {
+	for _, name := range path {
+		found := &yaml.Node{}
+		for key, value := range Pairs(n) {
+			if key.Value == name {
+				found = value
+			}
+		}
+		n = found
+	}
+	return n
+}
