@@ -27,6 +27,7 @@ const (
 type Entry struct {
 	Source  []byte    // the host, pod or service in the prefix of the line; empty if it has none
 	Time    time.Time // of the previous entry if the line has none; zero if there was none either
+	NoZone  bool      // Time is that of its host's clock, taken for UTC
 	Level   Level
 	Bare    bool // the line has no level, so Level is Info unless the message shows it
 	CutOff  bool // the end of the line is missing

@@ -16,27 +16,40 @@ var (
 
 // physicalLine reads a line of the input, which holds many entries if it is an export or if the line
 // breaks were lost.
-func (r *reader) physicalLine(line []byte, number int64) {
+func (r *reader) physicalLine(line []byte) {
 	if bytes.Count(line, startInJSON) > 1 {
-		r.extract(line, number)
+		r.extract(line)
 		return
 	}
 
 	for part := range bytes.SplitSeq(line, []byte("\r")) {
+		endOfFirst := endOfFirstText
+		if bytes.Contains(part, entryStart) {
+			endOfFirst = endOfFirstEntry
+		}
+
 		for len(part) > 0 {
-			end := endOfFirstEntry(part)
-			r.part(part[:end], number)
+			end := endOfFirst(part)
+			r.part(part[:end])
 			part = part[end:]
 		}
 	}
 }
 
-func (r *reader) part(text []byte, number int64) {
-	o := r.line(text)
-	if o == notUnderstood && r.extract(text, number) {
-		return
+func (r *reader) part(text []byte) {
+	if o := r.line(text); o != notUnderstood || (!r.extract(text) && !r.extractFields(text)) {
+		r.settle(o, text)
 	}
+}
 
+// exported reads a line that was taken out of an export, without its labels.
+func (r *reader) exported(text []byte) {
+	r.counts.Exported++
+	r.settle(r.line(text), text)
+}
+
+// settle counts a line. If it is not of etcd, it may still be about etcd.
+func (r *reader) settle(o origin, text []byte) {
 	message := r.wrapper.message
 	if message == nil {
 		message = text
@@ -44,7 +57,41 @@ func (r *reader) part(text []byte, number int64) {
 	if (o == notUnderstood || o == fromOther) && r.other(text, message) {
 		o = fromOther
 	}
-	r.count(o, number)
+
+	if o == notUnderstood && signOfTrouble.Match(text) {
+		r.counts.Missed++
+	}
+	r.count(o)
+}
+
+// severalLines reads a field of an export that holds a whole log, or an entry with its stack trace.
+func (r *reader) severalLines(text []byte, depth int) origin {
+	common := r.wrapper
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimRight(line, "\r\n")
+		r.wrapper, r.entry.Bare, r.entry.CutOff = common, false, false
+		r.settle(r.unwrap(line, depth), line)
+	}
+	return nothing
+}
+
+// signOfTrouble matches the levels and the words of etcd's warnings, however an export has quoted what is around them.
+var signOfTrouble = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
+	`level.{1,16}(warn|error|fatal|panic)|(warn|error|fatal|panic)(\s|\\+t)+\w+/\w+\.go:\d`)
+
+// endOfFirstText is endOfFirstEntry for the text of etcd 3.4. A key may look like an entry, but is in quotes.
+func endOfFirstText(text []byte) int {
+	begun := false
+	for i, quoted := range starts(text) {
+		if quoted || !isTextEntry(text[i:]) {
+			continue
+		}
+		if begun {
+			return i
+		}
+		begun = true
+	}
+	return len(text)
 }
 
 // endOfFirstEntry returns the length of text, unless a second entry follows the first.
@@ -66,10 +113,10 @@ func endOfFirstEntry(text []byte) int {
 }
 
 // extract reads the entries that are quoted in an export of any layout, and reports whether it has any.
-func (r *reader) extract(line []byte, number int64) (found bool) {
+func (r *reader) extract(line []byte) (found bool) {
 	if _, field, ok := bytes.Cut(line, startInCSV); ok {
-		r.counts.Exported++
-		r.count(r.line(append(bytes.Clone(entryStart), bytes.ReplaceAll(field, []byte(`""`), []byte(`"`))...)), number)
+		entry, _ := cutField(field)
+		r.exported(append(bytes.Clone(entryStart), entry...))
 		return true
 	}
 
@@ -78,19 +125,30 @@ func (r *reader) extract(line []byte, number int64) (found bool) {
 		if start < 0 {
 			return found
 		}
-		end := start + 1
-		for ; end < len(line) && line[end] != '"'; end++ {
-			if line[end] == '\\' {
-				end++
-			}
-		}
-		end = min(end+1, len(line))
+		end := start + endOfString(line[start:])
 
 		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // What is cut off is counted as such.
-		r.counts.Exported++
-		r.count(r.line(text), number)
+		r.exported(text)
 		line, found = line[end:], true
 	}
+}
+
+// extractFields is extract for entries that can only be recognised once their quotes are removed.
+func (r *reader) extractFields(line []byte) (found bool) {
+	for field := range quotedFields(line) {
+		if holdsEntry(field) {
+			r.exported(field)
+			found = true
+		}
+	}
+	return found
+}
+
+func holdsEntry(field []byte) bool {
+	for range starts(field) {
+		return true
+	}
+	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequest)
 }
 
 var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)

@@ -27,6 +27,7 @@ type Counts struct {
 	CutOff      int64 `json:"cut_off"`            // lines of etcd whose end is missing
 	WithoutZone int64 `json:"without_zone"`       // lines of etcd whose time was taken for UTC
 	Exported    int64 `json:"exported,omitempty"` // lines taken from an export without their labels
+	Missed      int64 `json:"missed,omitempty"`   // lines that were not understood, and look like warnings or errors
 
 	FirstNotUnderstood int64 `json:"first_not_understood,omitempty"` // the number of that line
 }
@@ -57,6 +58,7 @@ type reader struct {
 	visit  func(*Entry)
 	other  func(line, message []byte) bool
 	counts Counts
+	number int64 // of the line
 
 	entry   Entry
 	wrapper wrapper
@@ -90,20 +92,21 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 
 	in := bufio.NewReaderSize(textfile.NewReader(text), MaxLine)
 	state := reader{now: now, visit: visit, other: other}
-	for number := int64(1); err == nil; number++ {
+	for state.number = 1; err == nil; state.number++ {
 		var line []byte
 		line, err = in.ReadSlice('\n')
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			state.physicalLine(line, number)
+			state.physicalLine(line)
 			continue
 		}
 
 		for errors.Is(err, bufio.ErrBufferFull) {
 			_, err = in.ReadSlice('\n')
 		}
-		state.count(tooLong, number)
+		state.count(tooLong)
 	}
-	state.count(state.joinParts(nil), 0)
+	state.number-- // What is left began in the last line, or before it.
+	state.count(state.joinParts(nil))
 
 	switch {
 	case errors.Is(err, io.EOF):
@@ -114,7 +117,7 @@ func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, me
 	return state.counts, DamagedError{err}
 }
 
-func (r *reader) count(o origin, number int64) {
+func (r *reader) count(o origin) {
 	switch o {
 	case fromEtcd:
 		r.counts.Etcd++
@@ -125,7 +128,7 @@ func (r *reader) count(o origin, number int64) {
 	case notUnderstood:
 		r.counts.NotUnderstood++
 		if r.counts.FirstNotUnderstood == 0 {
-			r.counts.FirstNotUnderstood = number
+			r.counts.FirstNotUnderstood = r.number
 		}
 	case nothing:
 	}
@@ -151,6 +154,8 @@ func (r *reader) emit(at time.Time, zoned bool) origin {
 	}
 	if at.IsZero() {
 		at, zoned = r.last, true
+	} else {
+		r.entry.NoZone = !zoned
 	}
 	if !zoned {
 		r.counts.WithoutZone++

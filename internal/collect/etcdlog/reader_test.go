@@ -99,7 +99,7 @@ Mar 04 11:12:13 h systemd[1]: Started etcd.
 	long := io.LimitReader(repeated('x'), 100e6)
 	rest := "\n" + zapLine[40:] + "\n\n" + zapLine + "\n" + zapLine[:len(zapLine)-4]
 	_, got, err := read(io.MultiReader(strings.NewReader(others), long, strings.NewReader(rest)))
-	if want := (Counts{Etcd: 2, OtherPrograms: 4, NotUnderstood: 1, TooLong: 1, CutOff: 1, FirstNotUnderstood: 6}); got != want || err != nil {
+	if want := (Counts{Etcd: 2, OtherPrograms: 4, NotUnderstood: 1, TooLong: 1, CutOff: 1, Missed: 1, FirstNotUnderstood: 6}); got != want || err != nil {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }

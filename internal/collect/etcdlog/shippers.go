@@ -26,6 +26,9 @@ var sourceRanks = map[string]int{
 	"filepath": 1, "filename": 1, "file": 1, "logstream": 1, "logstreamname": 1,
 }
 
+// maxName limits the work for each field of an object with a long name.
+const maxName = 64
+
 var lineNames = map[string]bool{"message": true, "line": true, "textpayload": true, "body": true, "log": true, "raw": true, "shortmessage": true}
 
 // search reads an object, or what is there of it. parent is the name of its field, if it has one.
@@ -62,7 +65,7 @@ func (s *shipped) take(parent, name string, value []byte, nested bool) {
 	}
 
 	// A name may be a path itself, as k8s.pod.name is.
-	parts := strings.Split(parent+"."+name, ".")
+	parts := strings.Split(parent[max(0, len(parent)-maxName):]+"."+name, ".")
 	last := letters(parts[len(parts)-1])
 	rank := max(sourceRanks[last], sourceRanks[letters(parts[len(parts)-2])+last], sourceRanks[strings.TrimPrefix(last, "kubernetes")])
 

@@ -14,12 +14,17 @@ func (r *reader) textLine(line []byte, depth int) origin {
 	e := &r.entry
 	e.fields, e.Level = e.fields[:0], Info
 
+	if beginsInQuotes(line) {
+		return notUnderstood
+	}
 	if at, level, message, ok := cutCapnslog(line); ok {
 		if head := bytes.Index(line, []byte(" | ")); head > 1 {
 			r.nameSource(line[:head])
 		}
 		e.Level = level
-		r.translate(message)
+		if known := r.translate(message); !known && bytes.Contains(message, slowRequest) {
+			return notUnderstood // An export has changed its quotes.
+		}
 		return r.emit(at, false)
 	}
 	if at, message, ok := cutRaft(line); ok {
@@ -80,6 +85,8 @@ func (r *reader) bareLine(line []byte) origin {
 		}
 		e.Level, e.Message = Fatal, line
 	case r.translate(line):
+	case ofEtcd && bytes.Contains(line, slowRequest):
+		return notUnderstood
 	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address",
 		"flag provided but not defined", "flag needs an argument", "bad flag syntax", "invalid value ", "invalid boolean "):
 		if len(program) > 0 && !ofEtcd && r.counts.Etcd == 0 {
@@ -102,6 +109,9 @@ var (
 	grpcLine    = regexp.MustCompile(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
 	partOfTrace = regexp.MustCompile(`^(goroutine \d|created by |\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
 )
+
+// slowRequest is the part of such a line of etcd 3.4 that has no quotes.
+var slowRequest = []byte(" took too long (")
 
 // cutCapnslog reads "2026-12-26 12:23:20.443082 W | package: message".
 func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok bool) {
@@ -127,12 +137,11 @@ func cutCapnslog(line []byte) (at time.Time, level Level, message []byte, ok boo
 
 // cutRaft reads "raft2026/12/26 12:23:20 INFO: message".
 func cutRaft(line []byte) (at time.Time, message []byte, ok bool) {
-	const shape = "raft0000/00/00 00:00:00 "
-	if !hasShape(line, shape) {
+	if !hasShape(line, raftStamp) {
 		return at, nil, false
 	}
-	at, _ = time.Parse("raft2006/01/02 15:04:05 ", string(line[:len(shape)])) // It is zero after an error.
-	return plausible(at), bytes.TrimPrefix(line[len(shape):], []byte("INFO: ")), true
+	at, _ = time.Parse("raft2006/01/02 15:04:05 ", string(line[:len(raftStamp)])) // It is zero after an error.
+	return plausible(at), bytes.TrimPrefix(line[len(raftStamp):], []byte("INFO: ")), true
 }
 
 func isKlogOrLogrus(line []byte) bool {

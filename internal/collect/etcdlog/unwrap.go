@@ -71,6 +71,8 @@ func (r *reader) unwrap(raw []byte, depth int) origin {
 		return nothing
 	case depth > maxWrappers:
 		return notUnderstood
+	case bytes.IndexByte(bytes.TrimRight(line, "\n"), '\n') >= 0:
+		return r.severalLines(line, depth)
 	case line[0] == '{' && !lokiLabels.Match(line[:min(len(line), 64)]):
 		return r.jsonLine(line, depth)
 	}

@@ -78,6 +78,7 @@ func (r *reader) jsonLine(line []byte, depth int) origin {
 	}
 	e.Level, _ = levelOf(level)
 	ofServer := e.Level == Fatal && bytes.Contains(e.Raw("stacktrace"), []byte("go.etcd.io/etcd/server/"))
+	ofServer = ofServer || e.Raw("local-member-id") != nil // An export may have left out the caller.
 	if !ofServer && !r.isOfEtcd(e.Text("logger"), e.Text("caller"), e.Message) {
 		return r.otherLine(line, e.Text("ts"))
 	}

@@ -20,7 +20,7 @@ const StandardInput = "standard input"
 // Report is the result. All text in it is safe to print, on one line.
 type Report struct {
 	Summary  string         `json:"summary"`
-	Unread   string         `json:"unread,omitempty"` // set if most of the input was not understood
+	Unread   string         `json:"unread,omitempty"` // set if most of the input, or a part that may matter, was not understood
 	Findings []Finding      `json:"findings"`         // the deepest cause first
 	Steps    []display.Step `json:"steps"`            // for the whole situation
 	// Versions are remarks on the releases in the logs. They are apart, so that a quiet log has no findings.
@@ -149,12 +149,16 @@ func (a *Analysis) summarize(r *Report) {
 	}
 
 	unread := lines.NotUnderstood + lines.TooLong + lines.CutOff
-	if (lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total() || lines.TooLong > lines.Etcd {
+	switch missed := lines.Missed + lines.TooLong; {
+	case ((lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
 		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.",
 			unread, display.Count(lines.Total(), "line"), oneEntryALine)
-		if len(r.Findings) == 0 {
-			r.Summary = r.Unread
-		}
+	case lines.Etcd > 0 && missed > 0:
+		r.Unread = fmt.Sprintf("A part of the input was not understood, and may have warnings or errors of etcd (%d of %s). Note that %s.",
+			missed, display.Count(lines.Total(), "line"), oneEntryALine)
+	}
+	if r.Unread != "" && len(r.Findings) == 0 {
+		r.Summary = r.Unread
 	}
 }
 
@@ -209,6 +213,7 @@ func (r Report) lines() (sum etcdlog.Counts) {
 		sum.OtherPrograms += in.Lines.OtherPrograms
 		sum.NotUnderstood += in.Lines.NotUnderstood
 		sum.TooLong += in.Lines.TooLong
+		sum.Missed += in.Lines.Missed
 		sum.CutOff += in.Lines.CutOff
 		sum.WithoutZone += in.Lines.WithoutZone
 	}
