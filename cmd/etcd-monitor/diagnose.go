@@ -107,30 +107,23 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	return healthError(reports)
 }
 
-// These bound the last round of requests.
-const (
-	// lastRound has the five seconds that it can take to confirm a lost quorum.
-	lastRound = 9 * time.Second
-	// quickRound is for a member that does not run. A program that has its port, or a peer, may never answer.
-	quickRound = 400 * time.Millisecond
-)
+// lastRound bounds the last round of requests. It has the five seconds that it can take to confirm a lost quorum.
+const lastRound = 9 * time.Second
 
 // observe watches the clusters for the duration. If nothing runs on this host, one round of requests is enough.
 func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Report, error) {
-	round := func(limit time.Duration) []diagnose.Report {
-		last, cancel := context.WithTimeout(ctx, limit)
+	round := func() []diagnose.Report {
+		last, cancel := context.WithTimeout(ctx, lastRound)
 		defer cancel()
 		return r.reports(ctx, r.monitor.Views(last))
 	}
 
-	idle, limit := r.hosts != nil && !f.hash, quickRound
+	idle := r.hosts != nil && !f.hash
 	for _, c := range r.monitor.Configs() {
-		if idle = idle && r.hosts[c.Name].nothingRuns(); idle && len(c.Endpoints) > 1 && r.hosts[c.Name].needsThePeers() {
-			limit = lastRound
-		}
+		idle = idle && r.hosts[c.Name].nothingRuns()
 	}
 	if idle {
-		if reports := round(limit); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
+		if reports := round(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
 			return reports, nil
 		}
 	}
@@ -141,7 +134,7 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	if !background.Sleep(ctx, f.duration) {
 		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
 	}
-	return round(lastRound), nil
+	return round(), nil
 }
 
 // readLogs reads the logs of --log. That comes before the observation, so that bad input fails at once,
@@ -232,14 +225,16 @@ func startFleet(
 	options := settings.Watch
 	options.MetricsInterval, options.HealthInterval = interval, interval
 	options.Probe, options.PeerPorts = fleet.Probe{Enabled: true, Samples: 30}, true
-	for _, h := range hosts {
+	vantages := map[string]cluster.Vantage{}
+	for name, h := range hosts {
+		vantages[name] = h.vantage()
 		if h.found && h.Members[0].Foreign { // The peer URLs in its member list may lead anywhere.
 			options.PeerPorts = false
 		}
 	}
 
 	log := slog.New(slog.DiscardHandler) // the reports contain everything
-	f := fleet.New(fleet.Options{Logger: log})
+	f := fleet.New(fleet.Options{Logger: log, Vantages: vantages})
 	if err := f.Apply(fleet.Settings{Clusters: settings.Clusters, Schedule: options, History: settings.History}); err != nil {
 		f.Stop()
 		return nil, err
@@ -279,7 +274,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 			if h.found {
 				in.Ctl = in.Config.Ctl()
 			}
-			in.Ctl = cmp.Or(h.ctl, in.Ctl)
+			in.Ctl = cmp.Or(h.ctlFor(&v.Verdict), in.Ctl)
 		}
 
 		in.Now = time.Now()

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -19,10 +18,11 @@ import (
 type onHost struct {
 	*host.Host
 
-	found bool   // the way to the cluster is that of a member here, and not the default
-	ctl   string // how a command of ctl reaches the cluster; "" if by its flags
-	logs  check.Logs
-	read  []*host.Member // those that searchFurther has dealt with
+	found    bool   // the way to the cluster is that of a member here, and not the default
+	ctl      string // see ctlFor
+	recovers bool   // ctl --local leads to the member at the default endpoint
+	logs     check.Logs
+	read     []*host.Member // those that searchFurther has dealt with
 }
 
 const localCtl = "etcd-monitor ctl --local"
@@ -40,20 +40,13 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 	if defaultAnswers(ctx, there, base.TLS.Enabled) {
 		only := here.Running(there)
 		only.NoEtcd, only.Denied = "", nil
-		ctl := s.ctl(base)
 		if there != nil && base.Site.Name == "" {
 			base.Site = there.Site
 		}
 
-		byName := map[string]*onHost{base.Name: {Host: only, ctl: ctl}}
-		file = withStoppedPeers(ctx, file.WithClusters([]config.Cluster{base}), byName)
-
-		// Without a quorum, the steps need the unit and the files of the member, which only --local passes on.
-		withoutQuorum := len(file.Clusters()[0].Endpoints) > len(base.Endpoints)
-		if withoutQuorum && len(hosts) == 1 && slices.Contains(hosts[0].Members, there) && s.file == "" && !s.overridesConnection() {
-			byName[base.Name].ctl = localCtl
-		}
-		return file, byName
+		h := &onHost{Host: only, ctl: s.ctl(base)}
+		h.recovers = len(hosts) == 1 && slices.Contains(hosts[0].Members, there) && s.file == "" && !s.overridesConnection()
+		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: h}
 	}
 	if len(hosts) == 0 {
 		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
@@ -76,66 +69,27 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		}
 		byName[c.Name] = h
 	}
-	return withStoppedPeers(ctx, file.WithClusters(clusters), byName), byName
+	return file.WithClusters(clusters), byName
 }
 
-// withStoppedPeers adds the endpoints of the other members that do not answer. From anywhere else, an address
-// that we have only discovered may be of another network, and proves nothing. From the host of a member, it does.
-func withStoppedPeers(ctx context.Context, file *config.File, hosts map[string]*onHost) *config.File {
-	clusters := file.Clusters()
-	trusted := func(c config.Cluster) bool {
-		h := hosts[c.Name]
-		return len(h.Members) > 0 && !h.nothingRuns() && !h.Members[0].Foreign && !h.Members[0].InContainer
+// vantage trusts a member list only as far as the member that returns it.
+func (h *onHost) vantage() cluster.Vantage {
+	switch {
+	case len(h.Members) == 0, h.nothingRuns(), h.Members[0].Foreign, h.Members[0].InContainer:
+		return cluster.Anywhere
+	case h.found:
+		return cluster.BesideMember
 	}
-	if !slices.ContainsFunc(clusters, trusted) {
-		return file
-	}
-
-	monitor, err := startFleet(ctx, file, "", time.Minute, hosts)
-	if err != nil {
-		return file // The caller gets the same error.
-	}
-	defer monitor.Stop()
-	monitor.AwaitTurns(ctx)
-
-	// The first round finds the members, and the second asks them.
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	for _, v := range slices.Concat(monitor.Views(ctx), monitor.Views(ctx)) {
-		c := &clusters[slices.IndexFunc(clusters, func(c config.Cluster) bool { return c.Name == v.Verdict.Cluster })]
-
-		// The default endpoint gets further ones only if there is no other way to see a lost quorum.
-		if !trusted(*c) || !c.DiscoverMembers || !hosts[c.Name].found && cluster.IsTrue(v.Verdict.HasQuorum) {
-			continue
-		}
-		for _, endpoint := range silentPeers(&v.Verdict) {
-			if !slices.Contains(c.Endpoints, endpoint) {
-				c.Endpoints = append(c.Endpoints, endpoint)
-			}
-		}
-	}
-	return file.WithClusters(clusters)
+	return cluster.DefaultEndpoint
 }
 
-// silentPeers returns the endpoints of the members whose state is unknown, and at which nothing listens. While no quorum
-// is confirmed, it returns those of all such members: a round then waits for its read, and has not come to ask them.
-func silentPeers(v *cluster.Verdict) (endpoints []string) {
-	if !cluster.IsTrue(v.HasQuorum) {
-		for _, listed := range v.List {
-			if m := v.Member(listed.ID); m != nil && !m.Up.OK {
-				endpoints = append(endpoints, host.ClientEndpoint(listed.ClientURLs)...)
-			}
-		}
-		return endpoints
+// ctlFor returns how a command of ctl reaches the cluster; "" if by its flags.
+func (h *onHost) ctlFor(v *cluster.Verdict) string {
+	// Without a quorum, the steps need the unit and the files of the member, which only --local passes on.
+	if h.recovers && h.vantage() != cluster.Anywhere && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
+		return localCtl
 	}
-
-	for _, f := range v.Failed {
-		silent := f.Failure.Reason == cluster.ReasonRefused || f.Failure.Reason == cluster.ReasonUnreachable
-		if m := memberLabelled(v, f.Member); silent && m != nil && !m.Up.OK {
-			endpoints = append(endpoints, f.Endpoint)
-		}
-	}
-	return endpoints
+	return h.ctl
 }
 
 func memberLabelled(v *cluster.Verdict, label string) *cluster.Member {
@@ -169,13 +123,4 @@ func (h *onHost) siteOr(given platform.Site) platform.Site {
 		}
 	}
 	return given
-}
-
-// needsThePeers reports whether it is worth waiting for the other members: if the cause is not certain yet, or if
-// its steps depend on whether they have a quorum.
-func (h *onHost) needsThePeers() bool {
-	return slices.ContainsFunc(h.Members, func(m *host.Member) bool {
-		cause := check.StopsOnHost(h.Host, m, time.Now())
-		return cause == "" || cause.Has(check.LosesData)
-	})
 }

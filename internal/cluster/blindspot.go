@@ -154,7 +154,14 @@ func (b BlindSpot) Text() string { return b.wording().text }
 
 // Advice says how to get rid of the blind spot. It is for those who can configure etcd-monitor,
 // which a caller of the API cannot.
-func (b BlindSpot) Advice() string { return b.wording().advice }
+func (b BlindSpot) Advice() string {
+	// The other subjects have addresses of their own, at which a timeout is usually a firewall.
+	onOpenConnection := !slices.Contains([]Subject{SubjectEndpoints, SubjectMemberMetrics, SubjectPeerCertificate}, b.Subject)
+	if b.Reason == ReasonTimeout && onOpenConnection {
+		return "The answer did not arrive in time. Check the log, the disk and the load of the member."
+	}
+	return b.wording().advice
+}
 
 // Detail names the member, the place, the reason and the error in one line.
 func (b BlindSpot) Detail() string {
@@ -227,7 +234,7 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 			v.addBlindSpot(SubjectMembers, v.LabelOf(a.Status.MemberID), a, *a.ListFailure)
 		}
 
-		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && !a.deadlineTooShort() {
+		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && (f.Reason != ReasonTimeout || f.After >= minStatusWait) {
 			v.addBlindSpot(SubjectStatus, v.memberAt(a.Endpoint), a, *f)
 		}
 		if answered && a.Read.Outcome == ReadFailed && !a.Read.Failure.Reason.lost() {

@@ -8,6 +8,12 @@ func (r Reason) Help() string { return cmp.Or(reasonHelp[r].sentence, reasonWord
 // Short says the same in a few words, for a table or a list.
 func (r Reason) Short() string { return cmp.Or(reasonHelp[r].short, string(r)) }
 
+// Help is that of the reason, unless that would blame a password which was never checked.
+func (f Failure) Help() string { return cmp.Or(loginHelp[f.Login].sentence, f.Reason.Help()) }
+
+// Short says the same in a few words.
+func (f Failure) Short() string { return cmp.Or(loginHelp[f.Login].short, f.Reason.Short()) }
+
 // Help explains in one sentence why has_quorum is unknown. It gives no advice, because that differs
 // between a scrape and a request to the API.
 func (u Unknown) Help() string { return unknownHelp[u] }
@@ -34,9 +40,14 @@ var reasonHelp = map[Reason]struct{ short, sentence string }{
 	ReasonOther:                 {"request failed", "Any other error. The log has the details."},
 }
 
+var loginHelp = map[MissingLogin]struct{ short, sentence string }{
+	LoginUnanswered: {"our login did not finish", "The login did not finish, so the password is neither accepted nor rejected."},
+	LoginWithheld:   {"no password was sent", "The member requires a login, but no password is sent without TLS to an address that was only discovered."},
+}
+
 var unknownHelp = map[Unknown]string{
 	UnknownNoAnswer:          "No member answered. The members may be down, or unreachable from here.",
-	UnknownAuth:              "The members reject our requests because the login is missing or wrong, or lacks a permission.",
+	UnknownAuth:              "The members reject our requests, because we are not logged in, or lack a permission.",
 	UnknownTLS:               "The TLS handshake with the members fails.",
 	UnknownLearnerOnly:       "Only learners answer, and they cannot confirm a quorum.",
 	UnknownProxy:             "The member that answers is missing from its own member list, which is typical of etcd's grpc-proxy.",

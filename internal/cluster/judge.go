@@ -8,6 +8,7 @@ import (
 // Judge interprets an observation. It is pure: the same observation always gives the
 // same verdict, whatever the order of the configured endpoints.
 func Judge(o Observation) Verdict {
+	o.Answers = fromVantage(o)
 	o.Answers = identified(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)
 	list := chooseList(o, main)
@@ -87,7 +88,7 @@ func permissions(a Answer) []Permission {
 		switch {
 		case ok:
 			ps = append(ps, Permission{rpc, true})
-		case f != nil && f.Reason.refusal():
+		case f != nil && f.Reason.refusal() && f.Login == 0:
 			ps = append(ps, Permission{rpc, false})
 		}
 	}

@@ -22,7 +22,8 @@ type Observation struct {
 	Remembered []ListedMember
 	// Rivals are clusters that answered at the same time in an earlier round. If their
 	// endpoints do not answer now, they still belong to the same cluster as before.
-	Rivals []ID
+	Rivals  []ID
+	Vantage Vantage
 }
 
 // Answer is the result for one endpoint in one look. If Status and StatusFailure are
@@ -115,7 +116,18 @@ type Failure struct {
 	Reason Reason
 	Text   string        // for logs and people; remote input
 	After  time.Duration // how long the call had taken until then
+	// Login is set if etcd has rejected the call without having checked our password.
+	Login MissingLogin
 }
+
+// MissingLogin says why a call had no token, although a password is configured.
+type MissingLogin int
+
+// Why a login is missing. For the zero value, etcd has judged whatever we have.
+const (
+	LoginUnanswered MissingLogin = iota + 1 // it is still running, or has failed for another reason than the password
+	LoginWithheld                           // the password must not be sent to that address
+)
 
 // Status is a member's answer to Maintenance.Status. Impossible numbers, such as a
 // negative size, are treated as unknown, and their fields are listed in Rejected.

@@ -66,7 +66,7 @@ type Unknown string
 // Why has_quorum is unknown.
 const (
 	UnknownNoAnswer          Unknown = "no_answer"            // no member answered
-	UnknownAuth              Unknown = "auth"                 // members reject our requests: the login is missing or wrong, or lacks a permission
+	UnknownAuth              Unknown = "auth"                 // members reject our requests: we are not logged in, or lack a permission
 	UnknownTLS               Unknown = "tls"                  // the TLS handshake fails
 	UnknownLearnerOnly       Unknown = "learner_only"         // only learners answer
 	UnknownProxy             Unknown = "proxy"                // the member that answers is not in its own member list

@@ -108,3 +108,8 @@ func (m *Member) DBSize() Opt[int64] {
 func (m *Member) Troubled() bool {
 	return !m.Started || IsFalse(m.Up) || IsTrue(m.Partition) || IsFalse(m.Confirmed)
 }
+
+// ShutsUsOut reports whether our read failed at the handshake or the login.
+func (m *Member) ShutsUsOut() bool {
+	return m.Read.Outcome == ReadFailed && (m.Read.Failure.Reason.refusal() || m.Read.Failure.Reason.TLS())
+}

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -46,15 +47,23 @@ func (c *Conn) Status(ctx context.Context) (*cluster.Status, *cluster.Failure) {
 // StatusUntil is like Status, but the caller sets the deadline.
 func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failure) {
 	var resp *pb.StatusResponse
+	var rejection error
 	start := time.Now()
 	err := c.Call(ctx, func(ctx context.Context) (err error) {
 		start = time.Now()
 		resp, err = c.Maintenance.Status(ctx, &pb.StatusRequest{})
+		rejection = cmp.Or(rejection, err)
 		return err
 	})
+
+	// A member that has just rejected a call and checked a password is not down, however little time that has left.
+	if err != nil && reasonOf(err) == cluster.ReasonTimeout && wantsLogin(reasonOf(rejection), "") && !has[unansweredLogin](err) {
+		err = unansweredLogin{rejection: rejection, why: "it has used up the time for the request"}
+	}
 	if err != nil {
 		return nil, c.explain(c.Failure(err, start))
 	}
+
 	st, problem := statusOf(resp, time.Since(start))
 	if problem != "" {
 		return nil, &cluster.Failure{Reason: cluster.ReasonInvalid, Text: problem, After: time.Since(start)}
@@ -76,8 +85,7 @@ func (c *Conn) Member(ctx context.Context, other *Conn) cluster.ID {
 // ConfirmingRead makes a linearizable Range that counts one key. If it is served,
 // there is a quorum. The caller sets the deadline.
 func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
-	since := time.Now() // the waiting time of a retried read counts from the first try
-	var sent time.Time  // the first try, after any login
+	var sent time.Time // the first try, after any login; the waiting time of a retried read counts from there
 
 	for {
 		var resp *pb.RangeResponse
@@ -97,9 +105,9 @@ func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
 			return read
 		}
 
-		f := c.explain(c.Failure(err, since))
+		f := c.explain(c.Failure(err, sent))
 		switch {
-		case ctx.Err() != nil:
+		case ctx.Err() != nil && f.Login == 0:
 			f.Reason = cluster.ReasonTimeout // we stopped waiting
 		case LeaderChanged(f.Text):
 			if background.Sleep(ctx, retryPause) {
@@ -165,9 +173,10 @@ func (c *Conn) HashKV(ctx context.Context, revision int64) (cluster.Hash, error)
 // explain adds to an authentication failure why our last login failed, or why there was none.
 func (c *Conn) explain(f *cluster.Failure) *cluster.Failure {
 	if f.Reason == cluster.ReasonAuth && c.withheld {
+		f.Login = cluster.LoginWithheld
 		f.Text = "no password is sent to " + c.URL + ", which was discovered and does not use TLS: add it to the endpoints (--endpoints)"
 	}
-	if f.Reason == cluster.ReasonAuth && c.login != nil {
+	if f.Reason == cluster.ReasonAuth && f.Login == 0 && c.login != nil {
 		if err := c.login.lastErr(); err != nil {
 			f.Text = shorten(f.Text + ": " + err.Error())
 		}

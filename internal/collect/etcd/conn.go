@@ -97,8 +97,8 @@ func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
 	token := c.login.current()
 	err := do(c.authorize(ctx))
 	if err != nil {
-		renewed := c.renewToken(ctx, err, token)
-		if renewed {
+		err = c.renewToken(ctx, err, token)
+		if err == nil {
 			err = do(c.authorize(ctx))
 		}
 	}
@@ -122,14 +122,18 @@ func Ask[Q, R any](ctx context.Context, c *Conn, method func(context.Context, Q,
 	return response, err
 }
 
-// renewToken logs in again if etcd rejected a call because of its token, and reports whether there
-// is another token now.
-func (c *Conn) renewToken(ctx context.Context, err error, token string) bool {
+// renewToken logs in again if etcd rejected a call because of its token. It returns nil if there is
+// another token now, and otherwise the error of the call.
+func (c *Conn) renewToken(ctx context.Context, err error, token string) error {
 	if c.login == nil || !wantsLogin(reasonOf(err), token) {
-		return false
+		return err
 	}
+
 	c.login.ensure(ctx, token)
-	return c.login.current() != token
+	if c.login.current() != token {
+		return nil
+	}
+	return c.login.explain(err)
 }
 
 // LoginRejected reports whether an error text of etcd means that a new login is needed: etcd has

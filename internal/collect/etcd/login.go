@@ -10,8 +10,10 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // The minimum time between two logins at one endpoint, as each costs the member
@@ -23,6 +25,8 @@ const (
 	loginPause = 5 * time.Second
 	renewPause = time.Second
 )
+
+var errPasswordFile = errors.New("password file")
 
 // login keeps the token of one endpoint. A member forgets one of etcd's simple
 // tokens if it is not used there for five minutes, and logging in needs a quorum.
@@ -136,7 +140,7 @@ func (l *login) authenticate(ctx context.Context) (string, error) {
 		var err error
 		password, err = textfile.Secret(auth.PasswordFile)
 		if err != nil {
-			return "", fmt.Errorf("password file: %w", err)
+			return "", fmt.Errorf("%w: %w", errPasswordFile, err)
 		}
 	}
 
@@ -167,4 +171,35 @@ func (l *login) lastErr() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.err
+}
+
+// explain returns the error for a call that etcd has rejected, and for which there is no new token. A login is
+// a write, so it is the first request to time out on a slow cluster. That must not look like a wrong password.
+func (l *login) explain(rejection error) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.err == nil && l.inFlight != nil:
+		return unansweredLogin{rejection: rejection, why: "it is still running"}
+	case l.err == nil, errors.Is(l.err, errPasswordFile), reasonOf(l.err) == cluster.ReasonAuth:
+		return rejection
+	}
+	return unansweredLogin{rejection: rejection, why: l.err.Error()}
+}
+
+// unansweredLogin is the error of a call that needs a login, which etcd has neither accepted nor rejected.
+type unansweredLogin struct {
+	rejection error // of the call itself
+	why       string
+}
+
+func (e unansweredLogin) Error() string {
+	return "the login did not finish in time: " + e.why
+}
+
+func (e unansweredLogin) Unwrap() error { return e.rejection }
+
+// GRPCStatus implements the interface of package status.
+func (e unansweredLogin) GRPCStatus() *status.Status {
+	return status.New(status.Code(e.rejection), e.Error())
 }

@@ -26,6 +26,9 @@ const maxText = 300
 // cause.
 func FailureOf(err, conn error, after time.Duration) *cluster.Failure {
 	f := &cluster.Failure{Reason: reasonOf(err), Text: shorten(err.Error()), After: after}
+	if login, is := errors.AsType[unansweredLogin](err); is {
+		f.Reason, f.Login = reasonOf(login.rejection), cluster.LoginUnanswered
+	}
 	if code := status.Code(err); conn != nil && (code == codes.Unavailable || code == codes.DeadlineExceeded) {
 		f.Text = shorten(conn.Error())
 		if r := ConnectionReason(conn); r != cluster.ReasonOther {

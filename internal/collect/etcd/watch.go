@@ -62,13 +62,13 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 		resp, err := stream.Recv()
 		switch {
 		case err != nil:
-			c.renewToken(ctx, err, token) // for the next Watch
+			_ = c.renewToken(ctx, err, token) // It is for the next Watch; this one has failed either way.
 			return next, err
 		case resp.CompactRevision > 0:
 			next.Revision = resp.CompactRevision
 			return next, fmt.Errorf("%w: revisions before %d are compacted", ErrWatchEnded, resp.CompactRevision)
 		case resp.Canceled:
-			c.renewToken(ctx, errors.New(resp.CancelReason), token)
+			_ = c.renewToken(ctx, errors.New(resp.CancelReason), token)
 			return next, fmt.Errorf("%w: %s", ErrWatchEnded, resp.CancelReason)
 		case resp.Header.GetClusterId() == 0:
 			return next, ErrNoIdentity

@@ -33,6 +33,7 @@ const (
 type Options struct {
 	Cluster config.Cluster
 	Logger  *slog.Logger
+	Vantage cluster.Vantage
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap.

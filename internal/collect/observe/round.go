@@ -55,7 +55,7 @@ func (c *Observer) startRound() startedRound {
 		if e.standby {
 			continue
 		}
-		if q := newQuestion(e); q.answer.StatusFailure == nil {
+		if q := r.newQuestion(e); q.answer.StatusFailure == nil {
 			e.rounds++
 			r.asked = append(r.asked, q)
 		} else {
@@ -68,8 +68,8 @@ func (c *Observer) startRound() startedRound {
 // newQuestion returns the question for an endpoint before it is sent: a caller
 // that looks at the round meanwhile sees it as unanswered. An endpoint that is
 // still being tried in the background is not asked; its question carries the last
-// failure.
-func newQuestion(e *endpoint) *question {
+// failure. On the host of a member it is asked, because that failure would be evidence.
+func (r *round) newQuestion(e *endpoint) *question {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	q := &question{
@@ -79,7 +79,7 @@ func newQuestion(e *endpoint) *question {
 			Reached: e.search.found, Balanced: e.balanced, Scattered: e.scattered,
 		},
 	}
-	if f := e.search.failure; e.Advertised && f != nil {
+	if f := e.search.failure; e.Advertised && f != nil && r.c.opts.Vantage == cluster.Anywhere {
 		q.answer.StatusFailure = f
 		q.answer.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f}
 		return q
@@ -97,15 +97,7 @@ func (r *round) run(ctx context.Context) {
 	detach := context.AfterFunc(r.c.ctx, stop) // Close ends the round
 	defer detach()
 
-	var wg sync.WaitGroup
-	for _, q := range r.asked {
-		wg.Go(func() { r.ask(ctx, q) })
-	}
-	if lister := r.lister(); lister != nil {
-		wg.Go(func() { r.askListOrAnother(ctx, lister) })
-	}
-	wg.Wait()
-
+	r.firstPass(ctx)
 	r.followUp(ctx)
 	if endpoints := cluster.EndpointsToRecheck(r.observation()); endpoints != nil {
 		r.secondPass(ctx, endpoints)
@@ -120,6 +112,32 @@ func (r *round) run(ctx context.Context) {
 	if r.c.opts.OnRound != nil {
 		r.c.opts.OnRound(Round{Observation: result.Observation, Verdict: result.Verdict, Found: found})
 	}
+}
+
+// firstPass asks all endpoints that are known.
+func (r *round) firstPass(ctx context.Context) {
+	var wg sync.WaitGroup
+	for _, q := range r.asked {
+		wg.Go(func() { r.ask(ctx, q) })
+	}
+	if lister := r.lister(); lister != nil {
+		r.askListOrAnother(ctx, lister)
+	}
+
+	// Without a quorum, the reads take all the time that diagnose has, so the peers cannot wait for their end.
+	if r.c.opts.Vantage != cluster.Anywhere {
+		done := make(chan struct{})
+		late := time.AfterFunc(roundGrace, func() {
+			defer close(done)
+			r.askDiscovered(ctx, r.membership())
+		})
+		defer func() {
+			if !late.Stop() {
+				<-done
+			}
+		}()
+	}
+	wg.Wait()
 }
 
 // result implements startedRound.
@@ -154,12 +172,21 @@ func (r *round) followUp(ctx context.Context) {
 	if balanced := r.detectBalancers(ctx, m); balanced {
 		m = r.membership()
 	}
-	found := r.c.discover(m)
-	if len(found) == 0 {
+	if asked := r.askDiscovered(ctx, m); !asked {
 		return
 	}
+	for _, q := range r.staleStatus() { // the members just found may disagree
+		wg.Go(func() { r.statusAgain(ctx, q) })
+	}
+	wg.Wait()
+}
+
+// askDiscovered asks the listed members that have no endpoint yet, and reports whether there were any.
+func (r *round) askDiscovered(ctx context.Context, m cluster.Membership) bool {
+	var wg sync.WaitGroup
+	found := r.c.discover(m)
 	for _, e := range found {
-		q := newQuestion(e)
+		q := r.newQuestion(e)
 		q.checkOnly = m.Covers(e.wanted)
 		r.mu.Lock()
 		r.asked = append(r.asked, q)
@@ -167,10 +194,7 @@ func (r *round) followUp(ctx context.Context) {
 		wg.Go(func() { r.ask(ctx, q) })
 	}
 	wg.Wait()
-	for _, q := range r.staleStatus() { // the members just found may disagree
-		wg.Go(func() { r.statusAgain(ctx, q) })
-	}
-	wg.Wait()
+	return len(found) > 0
 }
 
 // membership returns the members of the cluster, as far as the answers so far
@@ -237,7 +261,7 @@ func (r *round) observation() cluster.Observation {
 	now := time.Now()
 	o := cluster.Observation{
 		Cluster: r.c.opts.Cluster.Name, Start: r.start, End: now,
-		Lists: slices.Clone(r.lists), Remembered: r.remembered, Rivals: r.rivals,
+		Lists: slices.Clone(r.lists), Remembered: r.remembered, Rivals: r.rivals, Vantage: r.c.opts.Vantage,
 	}
 	for _, q := range r.asked {
 		if !q.checkOnly {
@@ -335,7 +359,7 @@ func (r *round) secondPass(ctx context.Context, endpoints []string) {
 	r.mu.Lock()
 	for _, q := range r.asked {
 		if slices.Contains(endpoints, q.e.URL) {
-			r.second = append(r.second, newQuestion(q.e))
+			r.second = append(r.second, r.newQuestion(q.e))
 		}
 	}
 	second := slices.Clone(r.second)

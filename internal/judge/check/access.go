@@ -13,9 +13,10 @@ const Access Subject = "Access"
 
 // The entries on access.
 const (
-	LoginRejected ID = "login_rejected"
-	StatusDenied  ID = "status_denied"
-	HashDenied    ID = "hash_denied"
+	LoginRejected   ID = "login_rejected"
+	LoginUnanswered ID = "login_unanswered"
+	StatusDenied    ID = "status_denied"
+	HashDenied      ID = "hash_denied"
 )
 
 // unseen is what follows if members do not tell us their state.
@@ -25,6 +26,11 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 	{
 		ID: LoginRejected, Meaning: "etcd requires a login, and we have none or a wrong one.", Needs: []Source{ClientAPI},
 		Explains: unseen, Steps: logIn,
+		Alert: CatchAll,
+	},
+	{
+		ID: LoginUnanswered, Meaning: "etcd requires a login, and has neither accepted nor rejected ours.", Needs: []Source{ClientAPI},
+		Explains: unseen, Steps: findOutWhyLoginsWait,
 		Alert: CatchAll,
 	},
 	{
@@ -42,8 +48,16 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 
 func findMissingPermissions(s *search) {
 	v := &s.Verdict
-	if slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason == cluster.ReasonAuth }) {
+	rejected := func(f cluster.EndpointFailure) bool {
+		return f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
+	}
+	unanswered := slices.DeleteFunc(slices.Clone(v.Failed), func(f cluster.EndpointFailure) bool { return f.Failure.Login != cluster.LoginUnanswered })
+	switch {
+	case slices.ContainsFunc(v.Failed, rejected):
 		s.add(LoginRejected, cluster.Warning, "", "etcd rejects our requests, because the login is missing or wrong.")
+	case len(unanswered) > 0:
+		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login does not finish in time, so etcd has neither accepted nor rejected it.")
+		f.Figures = failures(unanswered)
 	}
 
 	denied := func(p cluster.Permission) bool { return !p.Allowed && (p.RPC == "Status" || p.RPC == "MemberList") }
@@ -70,6 +84,11 @@ func logIn(s *Situation, _ Finding) []display.Step {
 	}
 	return do("etcd rejects the login. Check that the user exists and that the password is correct:",
 		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
+}
+
+func findOutWhyLoginsWait(s *Situation, _ Finding) []display.Step {
+	return []display.Step{s.lookAtMember("A login needs a quorum, a sync of the disks, and CPU time to check the password. "+
+		"A client certificate needs none of these. On the members' hosts, see what is missing:", showDisk)}
 }
 
 func grantRoot(text string) func(*Situation, Finding) []display.Step {

@@ -41,6 +41,7 @@ type Finding struct {
 
 	// These rule out links that the catalogue allows.
 	notRunning bool // no process listens, and only its log can say why
+	runs       bool // its process exists, so it may vote although it does not answer us
 	silent     bool // no connection to its host comes about, and so no handshake
 	learner    bool // its member has no vote
 	byOutage   bool // the members that are down account for it

@@ -180,8 +180,13 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	}
 }
 
-// NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure.
+// NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure, or
+// members that we do not reach may still vote.
 func (h Health) NextFailure(v *cluster.Verdict) string {
+	if slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.runs }) {
+		return "One more failure may cost the quorum."
+	}
+
 	i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
 	if i < 0 || v.FailureTolerance.Or(0) < 1 {
 		return v.NextFailure()

@@ -47,7 +47,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 			showStatus),
 	},
 	{
-		ID: MemberUnknown, Meaning: "A member was never reached, or rejects our requests.", Needs: []Source{ClientAPI},
+		ID: MemberUnknown, Meaning: "A member was never reached, rejects our requests, or returns its status too late.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
 		NoAlert: onlyUnknown,
 	},
@@ -83,6 +83,9 @@ func findMemberState(s *search, m *cluster.Member) {
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"It is not known whether member %s is up: it was never reached, or it rejects our requests.", m.Label)
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
+	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
+		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
+			"Member %s runs, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
 	case m.Learner || !hasQuorum: // It cannot serve linearizable reads, or the quorum is the reason.
 	case !m.Confirmed.OK:
 		s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
@@ -109,9 +112,12 @@ func (e *Evidence) hostIsSilent(m *cluster.Member) bool {
 func addDown(s *search, m *cluster.Member) {
 	failed := s.failedAt(m)
 	refused, peerPortOpen := allFailWith(failed, cluster.ReasonRefused), s.peerPortOpen(m)
+	leads := s.Verdict.Leader.Leader == m.ID
 
 	why := ""
 	switch {
+	case leads:
+		why = " The others follow it as their leader, so it runs, and only we cannot reach it."
 	case refused && peerPortOpen:
 		why = " Nothing listens at its client URL, although its peer port is open."
 	case refused:
@@ -123,7 +129,8 @@ func addDown(s *search, m *cluster.Member) {
 	}
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, why)
-	f.notRunning = refused && !peerPortOpen
+	f.notRunning = refused && !peerPortOpen && !leads
+	f.runs = peerPortOpen || leads
 	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
 		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
 	}
@@ -149,6 +156,9 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 		return nil
 	case s.has(Unreachable):
 		return findOutWhatIsDown(s, f)
+	case f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused):
+		return do("If "+f.Member+" is not just starting or stopping, compare the addresses at which it listens (--listen-client-urls) "+
+			"with the endpoint, and check the firewall. On its host:", "ss -ltnp")
 	}
 
 	caution, hosts := "While "+down[0]+" is down and not removed, etcd may refuse new members.", "its host"
@@ -183,8 +193,11 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 
 // reachAllMembers suggests to mend TLS, and to configure an endpoint for each member. A missing answer
 // proves nothing at an address that is not configured, as it may be in another network.
-func reachAllMembers(s *Situation, _ Finding) []display.Step {
+func reachAllMembers(s *Situation, f Finding) []display.Step {
 	steps := mendHandshakes(s)
+	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
+		return append(steps, s.lookAtMember(onHost(f.Member)+", see what holds its database, such as a slow disk or a defragmentation:", showDisk))
+	}
 	if len(s.Configured) >= len(s.Verdict.List) {
 		return steps
 	}

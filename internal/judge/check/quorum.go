@@ -165,7 +165,7 @@ func allFailWith(failed []cluster.EndpointFailure, reason cluster.Reason) bool {
 func failures(failed []cluster.EndpointFailure) (figures []string) {
 	const shown = 3
 	for _, f := range failed {
-		figure := cluster.SafeEndpoint(f.Endpoint) + ": " + f.Failure.Reason.Short()
+		figure := cluster.SafeEndpoint(f.Endpoint) + ": " + f.Failure.Short()
 		if len(figures) < shown && !slices.Contains(figures, figure) {
 			figures = append(figures, figure)
 		}
@@ -175,7 +175,7 @@ func failures(failed []cluster.EndpointFailure) (figures []string) {
 
 var whyQuorumUnknown = map[cluster.Unknown]string{
 	cluster.UnknownNoAnswer:          "no member answers",
-	cluster.UnknownAuth:              "the members reject our requests because the login is missing or wrong, or lacks a permission",
+	cluster.UnknownAuth:              "the members reject our requests, because we are not logged in, or lack a permission",
 	cluster.UnknownTLS:               "the TLS handshake fails",
 	cluster.UnknownLearnerOnly:       "only learners answer",
 	cluster.UnknownProxy:             "only a proxy answers",
@@ -218,11 +218,24 @@ func findTolerance(s *search) {
 	case !toleranceKnown:
 		s.add(ToleranceUnknown, cluster.SeverityUnknown, "", "The cluster has a quorum, but it is not known how many members it can lose: "+
 			"the state of some of the %d voting members is unknown.", voters)
+	case tolerance < 1 && voters > 1 && s.hasUnseenVotes():
+		f := s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but it may not survive the loss of another member: "+
+			"it is not known which of those that do not answer us still vote.")
+		f.runs = true
 	case tolerance < 1 && voters > 1:
 		s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but cannot afford to lose another member.")
 	case upKnown && up < min(required, voters):
 		s.add(TooFewMembers, cluster.Warning, "", "%d of %d voting members answer, but min_available_nodes requires %d.", up, voters, required)
 	}
+}
+
+// hasUnseenVotes reports whether members that do not answer us may take part in the quorum. Some must, if
+// those that do answer are too few for it.
+func (e *Evidence) hasUnseenVotes() bool {
+	v := &e.Verdict
+	return v.VotersConfirmed.Or(0) < v.QuorumSize.Or(0) || slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
+		return cluster.IsFalse(m.Up) && !m.Learner && (e.peerPortOpen(&m) || m.ID == v.Leader.Leader)
+	})
 }
 
 func findEvenVoters(s *search) {
@@ -273,7 +286,9 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	repair := display.Do("If members are lost for good, this prints how to continue with those that are left. It changes nothing:",
 		s.ctl("repair quorum"))
 
-	down := slices.DeleteFunc(votersDown(&s.Verdict), func(label string) bool { return s.hasLostData(label) || s.onThisHost(label) != nil })
+	down := slices.DeleteFunc(votersDown(&s.Verdict), func(label string) bool {
+		return s.hasLostData(label) || s.onThisHost(label) != nil || s.peerPortOpen(s.member(label))
+	})
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about their data say how to go on.

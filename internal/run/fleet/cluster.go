@@ -85,7 +85,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, e
 		quorum: lastQuorum{wake: make(chan struct{}, 1)},
 	}
 	observer, err := observe.New(observe.Options{
-		Cluster: cfg, Logger: o.Logger, OnRound: m.record, Handshakes: f.handshakes,
+		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
 	})
 	if err != nil {
@@ -261,22 +261,21 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 
 	// The figures of a member that is down would be old ones.
-	down := map[cluster.ID]bool{}
 	for i := range v.Members {
 		if id := v.Members[i].ID; cluster.IsFalse(v.Members[i].Up) {
-			down[id] = true
 			delete(view.Disks, id)
 			delete(view.FewSyncs, id)
 			delete(view.Usage, id)
 		}
 	}
+
+	view.BlindSpots = m.blindSpots(&view, cfg, schedule)
 	for _, l := range sum.Latency {
-		if label, ok := labels[l.Member]; ok && !down[l.Member] {
+		if label, ok := labels[l.Member]; ok && !view.failsNow(l.Member, l.Op) {
 			view.Latency = append(view.Latency, Latency{Member: label, Op: l.Op, Latency: l.Latency})
 		}
 	}
 
-	view.BlindSpots = m.blindSpots(&view, cfg, schedule)
 	view.Health = check.Assess(view.Evidence(now))
 	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causePeriod), v.Term)), now)
 	if view.Cause != nil {

@@ -39,6 +39,8 @@ type Options struct {
 	Records store.Keeper  // receives the backups that are found; may be nil
 	Archive store.Archive // has the history of earlier processes; may be nil
 
+	Vantages map[string]cluster.Vantage // by cluster; by default, cluster.Anywhere
+
 	// LocalTimeout and LinearizableTimeout override the deadlines of calls to
 	// etcd; 0 means 2 s and 5 s.
 	LocalTimeout, LinearizableTimeout time.Duration

@@ -36,9 +36,9 @@ func add(a, b float64) float64 { return a + b }
 const (
 	ownMetrics = "the member's own metrics are not collected, or do not include it"
 	tooEarly   = "the member's own metrics have not been collected twice yet, or do not include it"
-	tooFew     = "too few samples yet"
+	tooFew     = "too few samples yet, or these requests fail now"
 	noDisk     = "the member's own metrics are not collected, or have too few samples yet"
-	noWrites   = "the write probe is disabled (--probe.write), or has too few samples yet"
+	noWrites   = "the write probe is disabled (--probe.write), fails, or has too few samples yet"
 	noStatus   = "the member does not report it"
 	noQuota    = "the quota is unknown"
 	tooShort   = "less than a minute of history"

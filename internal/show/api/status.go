@@ -187,7 +187,7 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 func errorsOf(v *cluster.Verdict) []endpointError {
 	list := []endpointError{}
 	for _, f := range v.Failed {
-		list = append(list, endpointError{Endpoint: f.Endpoint, Member: f.Member, Reason: f.Failure.Reason, Message: f.Failure.Reason.Help()})
+		list = append(list, endpointError{Endpoint: f.Endpoint, Member: f.Member, Reason: f.Failure.Reason, Message: f.Failure.Help()})
 	}
 	return list
 }

@@ -126,7 +126,7 @@ func unreachableOf(v *cluster.Verdict) []Unreachable {
 	for _, f := range v.Failed {
 		u := Unreachable{
 			Member: f.Member, Endpoint: cluster.SafeEndpoint(f.Endpoint), Reason: f.Failure.Reason,
-			Help: f.Failure.Reason.Help(), Text: cluster.SafeEndpoint(f.Failure.Text),
+			Help: f.Failure.Help(), Text: cluster.SafeEndpoint(f.Failure.Text),
 		}
 		if !slices.Contains(all, u) { // The same URL may be both configured and advertised.
 			all = append(all, u)

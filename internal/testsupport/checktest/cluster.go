@@ -242,3 +242,8 @@ func (c Cluster) Findings() []check.Finding {
 	v := c.Judged()
 	return v.Findings(config.Cluster{}, "etcd-monitor ctl", Now)
 }
+
+func slowLogin(a *cluster.Answer, l *cluster.ListedMember) {
+	Fails(cluster.ReasonAuth)(a, l)
+	a.StatusFailure.Login = cluster.LoginUnanswered
+}

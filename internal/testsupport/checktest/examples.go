@@ -58,6 +58,7 @@ var Examples = []Example{
 	{check.ClientURLLocal, Of(Listed("http://0.0.0.0:2379", "http://m1:2380")), "advertises only http://0.0.0.0:2379"},
 
 	{check.LoginRejected, Of(Fails(cluster.ReasonAuth)), "the login is missing or wrong"},
+	{check.LoginUnanswered, Of(slowLogin), "neither accepted nor rejected"},
 	{check.StatusDenied, Of(Fails(cluster.ReasonDenied)), "not permitted to read the status"},
 	{check.HashDenied, Three().With(hashDenied), "not permitted to read their hashes"},
 

@@ -122,7 +122,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	for _, f := range v.Failed {
 		p.Failed = append(p.Failed, failure{
 			Endpoint: cluster.SafeEndpoint(f.Endpoint), Member: f.Member,
-			Reason: f.Failure.Reason.Short(), Text: f.Failure.Text,
+			Reason: f.Failure.Short(), Text: f.Failure.Text,
 		})
 	}
 	return p
@@ -223,10 +223,14 @@ func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 // readFact is the slowest member's latency of linearizable reads. Percentiles cannot be merged,
 // and a common sample would hide one slow member.
 func readFact(view *fleet.View) fact {
-	f := fact{Name: "Slowest reads", Value: unknown, Note: "no samples yet"}
-	if !view.Verdict.Up {
+	f := fact{Name: "Slowest reads", Value: unknown, Note: "too few samples yet"}
+	switch v := &view.Verdict; {
+	case !v.Up:
 		f.Note = "no member responds"
+	case !cluster.IsTrue(v.HasQuorum):
+		f.Note = "linearizable reads fail"
 	}
+
 	slowest := 0.0
 	for _, l := range view.Latency {
 		if q, ok := l.Quantiles[0.95]; ok && l.Op == "read_linearizable" && q > slowest {
@@ -383,7 +387,7 @@ func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
 
 	for _, f := range v.Failed {
 		if f.Member == m.Label {
-			return f.Failure.Reason.Short()
+			return f.Failure.Short()
 		}
 	}
 

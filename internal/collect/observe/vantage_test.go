@@ -1,0 +1,59 @@
+package observe
+
+import (
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+)
+
+// TestPeersFromTheHostOfAMember has only the endpoint of that member, and peers that have never answered.
+func TestPeersFromTheHostOfAMember(t *testing.T) {
+	kill := func(_ *testing.T, s *fake.Server) { s.Kill() }
+	freeze := func(_ *testing.T, s *fake.Server) { s.Freeze() }
+	drop := func(t *testing.T, s *fake.Server) { etcdtest.OK(t, s.Wire(fake.Hang)) }
+
+	for name, test := range map[string]struct {
+		vantage cluster.Vantage
+		fault   func(*testing.T, *fake.Server)
+		peers   int
+		up      cluster.Opt[bool] // of those peers
+		quorum  bool
+	}{
+		"one killed":                      {vantage: cluster.BesideMember, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one killed, by default":          {vantage: cluster.DefaultEndpoint, fault: kill, peers: 1, quorum: true},
+		"one killed, from anywhere":       {vantage: cluster.Anywhere, fault: kill, peers: 1, quorum: true},
+		"both behind a firewall":          {vantage: cluster.BesideMember, fault: drop, peers: 2, quorum: true},
+		"both killed":                     {vantage: cluster.BesideMember, fault: kill, peers: 2, up: cluster.Known(false)},
+		"both frozen, at default address": {vantage: cluster.DefaultEndpoint, fault: freeze, peers: 2, up: cluster.Known(false)},
+	} {
+		simulate(t, name, func(t *testing.T) {
+			f := newFake(t, 3)
+			for i := range test.peers {
+				test.fault(t, f.Server(2-i))
+			}
+			c := newObserver(t, f.Endpoints()[:1], func(o *Options) { o.Vantage = test.vantage })
+
+			for round := range 2 {
+				v := judge(t, c)
+				if got := v.Member(cluster.ID(f.Server(2).ID)).Up; got != test.up || v.HasQuorum != cluster.Known(test.quorum) {
+					t.Errorf("round %d: %s", round, summary(v))
+				}
+				if !test.quorum && v.Took > c.opts.LinearizableTimeout+roundGrace {
+					t.Errorf("round %d took %v, so the peers have waited for the read", round, v.Took)
+				}
+			}
+
+			// A failure of an earlier round must not stand for this one.
+			for i := range test.peers {
+				f.Server(2 - i).Thaw()
+				f.Server(2 - i).Restart()
+			}
+			judge(t, c)
+			if v := judge(t, c); test.vantage != cluster.Anywhere && v.VotersUp != cluster.Known(3) {
+				t.Errorf("when they are back: %s", summary(v))
+			}
+		})
+	}
+}
