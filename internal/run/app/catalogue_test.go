@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/staging"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -56,6 +58,7 @@ type trial struct {
 	judge
 	e       *etcdtest.Cluster
 	release string
+	stages  []check.ID
 	syncs   bool // The members wait for the disk of this machine, which may be slow indeed.
 }
 
@@ -69,7 +72,7 @@ func newTrial(t *testing.T, binary, release string, f fault) *trial {
 	if f.flags != nil {
 		o.ExtraFlags = f.flags(release)
 	}
-	r := &trial{e: etcdtest.New(t, o), release: release}
+	r := &trial{e: etcdtest.New(t, o), release: release, stages: f.stages}
 
 	voters := r.e.Endpoints()[:3]
 	endpoints := "--endpoints=" + strings.Join(voters, ",")
@@ -133,7 +136,7 @@ func (r *trial) awaitHealth(when string, mayBeSlow bool) {
 				return fmt.Sprintf("a client works, but the faces are %+v", all)
 			}
 		}
-		return ""
+		return strings.Join(staging.Contradictions(r.e, r.report), "\n")
 	})
 }
 
@@ -166,7 +169,7 @@ func (r *trial) failsBecause(when string, causes, reasons []string, blind ...str
 				return fmt.Sprintf("%s does not begin with %q, but with %q", name, causes, f.first)
 			}
 		}
-		return ""
+		return strings.Join(staging.Contradictions(r.e, r.report, r.stages...), "\n")
 	})
 	r.t.Logf("%s: %s", when, all["diagnose"].first)
 }

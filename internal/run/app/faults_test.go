@@ -13,6 +13,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
 )
@@ -20,9 +21,10 @@ import (
 // fault is an entry of the catalogue.
 type fault struct {
 	name    string
-	since   string // the first release of etcd that can have it; "" for all
-	quick   string // the release on which TestCatalogue runs it; "" for none
-	hash    bool   // only a comparison of the data finds it, which is off by default
+	since   string     // the first release of etcd that can have it; "" for all
+	quick   string     // the release on which TestCatalogue runs it; "" for none
+	hash    bool       // only a comparison of the data finds it, which is off by default
+	stages  []check.ID // the findings that are true, beside those on processes and links
 	cluster etcdtest.Options
 	flags   func(release string) []string // of etcd
 	run     func(*trial)
@@ -34,29 +36,29 @@ var catalogue = []fault{
 	{name: "no fault", quick: "3.7", run: noFault},
 
 	// e2e/corrupt_test.go
-	{name: "corruption found periodically", quick: "3.5", run: corruptionFoundPeriodically, flags: renamedIn36(
+	{name: "corruption found periodically", quick: "3.5", stages: corruption, run: corruptionFoundPeriodically, flags: renamedIn36(
 		"--experimental-corrupt-check-time=2s", "--corrupt-check-time=2s")},
-	{name: "corruption without a majority", since: "3.5", run: corruptionWithoutMajority, flags: renamedIn36(
+	{name: "corruption without a majority", since: "3.5", stages: corruption, run: corruptionWithoutMajority, flags: renamedIn36(
 		"--experimental-compact-hash-check-enabled --experimental-compact-hash-check-time=2s",
 		"--feature-gates=CompactHashCheck=true --compact-hash-check-time=2s")},
 	{name: "corruption found at the start", run: corruptionFoundAtStart, flags: renamedIn36( // without a snapshot, it knows no peers at the start
 		"--snapshot-count=3 --experimental-initial-corrupt-check", "--snapshot-count=3 --feature-gates=InitialCorruptCheck=true")},
-	{name: "corruption that etcd does not find", hash: true, run: silentCorruption},
+	{name: "corruption that etcd does not find", hash: true, stages: corruption, run: silentCorruption},
 
 	// robustness/README.md, which lists the bugs that have lost writes
-	{name: "member that lost writes", quick: "3.7", run: memberLostWrites},
+	{name: "member that lost writes", quick: "3.7", stages: corruption, run: memberLostWrites},
 
 	// common/alarm_test.go, e2e/http_health_check_test.go, e2e/defrag_no_space_test.go
-	{name: "alarms of no voting member", cluster: etcdtest.Options{Learners: 1}, run: alarmsOfNoVoter},
-	{name: "quota", cluster: etcdtest.Options{QuotaBytes: 16 << 20}, run: quotaReached},
+	{name: "alarms of no voting member", cluster: etcdtest.Options{Learners: 1}, stages: alarm, run: alarmsOfNoVoter},
+	{name: "quota", cluster: etcdtest.Options{QuotaBytes: 16 << 20}, stages: fullDatabase, run: quotaReached},
 	{name: "full disk", run: fullDisk},
 
 	// e2e/ctl_v3_snapshot_test.go, e2e/force_new_cluster_test.go
 	{name: "restore of an old backup", run: oldBackup},
 	{name: "restore with a higher revision", run: bumpedRestore},
 	{name: "all data wiped", run: wiped},
-	{name: "restore with an alarm", run: restoreWithAlarm},
-	{name: "forced new cluster", cluster: etcdtest.Options{Proxied: true}, run: forcedNewCluster},
+	{name: "restore with an alarm", stages: alarm, run: restoreWithAlarm},
+	{name: "forced new cluster", cluster: etcdtest.Options{Proxied: true}, stages: split, run: forcedNewCluster},
 
 	// e2e/cluster_downgrade_test.go, robustness/failpoint/cluster.go
 	{name: "downgrade and upgrade", since: "3.6", run: downgradeAndUpgrade},
@@ -70,6 +72,13 @@ var catalogue = []fault{
 	{name: "frozen leader", run: frozenLeader},
 	{name: "disks that stand still", since: "3.7", cluster: etcdtest.Options{Fsync: true}, run: disksStandStill},
 }
+
+var (
+	alarm        = []check.ID{check.AlarmActive}
+	corruption   = []check.ID{check.AlarmActive, check.DataInconsistent, check.MemberDataDiffers}
+	fullDatabase = []check.ID{check.AlarmActive, check.DatabaseNearQuota, check.DatabaseFillingUp}
+	split        = []check.ID{check.SplitBrain, check.MemberDataDiffers}
+)
 
 // renamedIn36 returns the flags of a release, for a feature that was experimental before 3.6.
 func renamedIn36(before, since string) func(string) []string {

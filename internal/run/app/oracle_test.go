@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -20,7 +22,8 @@ type judge struct {
 	oracle   *oracle.Oracle
 	monitor  *scraped
 	binary   string
-	diagnose []string // its flags
+	diagnose []string        // its flags
+	report   diagnose.Report // its last one
 }
 
 // face is what one way to look at a cluster shows.
@@ -134,6 +137,10 @@ func (j *judge) diagnoseFace() face {
 	if err := json.Unmarshal(out, &report); err != nil || len(report.Clusters) != 1 || report.Clusters[0].Health == "" {
 		j.t.Fatalf("diagnose has no verdict: %v, %v\n%s", failed, err, out)
 	}
+
+	var whole struct{ Clusters []diagnose.Report }
+	etcdtest.OK(j.t, json.Unmarshal(out, &whole))
+	j.report = whole.Clusters[0]
 
 	f := report.Clusters[0].face()
 	f.healthy = f.healthy || failed == nil

@@ -13,8 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/staging"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -203,12 +205,15 @@ func (w *walker) differences(want truth) []string {
 		wrong = append(wrong, "in JSON, the quorum is "+quorum)
 	}
 	_, page, _ := w.monitor.get("/")
-	report, unhealthy := suite.Command(w.t, w.binary, "diagnose", "--endpoints="+strings.Join(w.e.Endpoints(), ",")).Output()
-	if metricsFace(s).healthy || status.Healthy || strings.Contains(page, `class="verdict" data-state="healthy"`) || unhealthy == nil {
+	diagnosed := w.judge.diagnoseFace()
+	wrong = append(wrong, staging.Contradictions(w.e, w.judge.report)...)
+	var report strings.Builder
+	etcdtest.OK(w.t, diagnose.Write(&report, "text", false, w.judge.report))
+	if metricsFace(s).healthy || status.Healthy || strings.Contains(page, `class="verdict" data-state="healthy"`) || diagnosed.healthy {
 		w.judge.observe()
 	}
 
-	texts := map[string]string{"JSON": status.Summary, "the page": page, "diagnose": strings.Join(strings.Fields(string(report)), " ")}
+	texts := map[string]string{"JSON": status.Summary, "the page": page, "diagnose": strings.Join(strings.Fields(report.String()), " ")}
 	for face, text := range texts {
 		for _, says := range []string{allWell, lost, noAnswers} {
 			said, wanted := strings.Contains(text, says), says == want.says

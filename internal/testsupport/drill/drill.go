@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -18,6 +19,8 @@ type Drill struct {
 	Follows []string
 	// Options describes the cluster. The drill sets the binary and the names.
 	Options etcdtest.Options
+	// Stages has the findings that are true, beside those on processes and links, and those of the alert that Diagnose expects.
+	Stages []check.ID
 	// Only limits the drill to these releases, if the fault cannot be caused on the others.
 	Only []string
 	// Quick drills are part of make test-integration.

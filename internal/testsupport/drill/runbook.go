@@ -1,6 +1,9 @@
 package drill
 
 import (
+	"context"
+	"encoding/json"
+	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -8,7 +11,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/staging"
 )
 
 const tasksFile = "../../../docs/tasks.md"
@@ -102,7 +107,34 @@ func (m *Machine) Diagnose(alert string, flags ...string) string {
 	if first := firstFinding.FindStringSubmatch(report); first == nil || !leadsTo(check.ID(first[1]), alert) {
 		m.site.T.Errorf("the report does not begin with the fault of %s:\n%s", alert, report)
 	}
+
+	m.holdAgainstTheTruth(alert, flags)
 	return report
+}
+
+// holdAgainstTheTruth fails the drill if diagnose finds anything that it has not staged.
+func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
+	s := m.site
+	s.T.Helper()
+	staged := slices.Clone(s.drill.Stages)
+	for _, c := range check.All() {
+		if c.Alert == alert {
+			staged = append(staged, c.ID)
+		}
+	}
+
+	// For a moment after a fault, members still report the state before it.
+	s.Eventually("every finding is true", func(context.Context) error {
+		var reports struct{ Clusters []diagnose.Report }
+		out := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s --format=json"}, flags...), " "))
+		if err := json.NewDecoder(strings.NewReader(out[max(strings.Index(out, "{"), 0):])).Decode(&reports); err != nil {
+			return err
+		}
+		if wrong := staging.Contradictions(s.Cluster, reports.Clusters[0], staged...); len(wrong) > 0 {
+			return errors.New(strings.Join(wrong, "\n"))
+		}
+		return nil
+	})
 }
 
 var firstFinding = regexp.MustCompile(`\nWHY\n.* \[(\w+)\]\n`)

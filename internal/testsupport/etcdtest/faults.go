@@ -107,6 +107,16 @@ func (c *Cluster) changeClient(i int, alter func()) error {
 	return nil
 }
 
+// BrokenLinks reports whether member i has a broken or delayed link to another member, and to its clients.
+func (c *Cluster) BrokenLinks(i int) (peers, clients bool) {
+	c.net.mu.Lock()
+	defer c.net.mu.Unlock()
+	for h := range c.net.faults {
+		peers = peers || (h.from != client && (h.from == i || h.to == i))
+	}
+	return peers || c.net.delay > 0, c.net.faults[hop{client, i}] != 0
+}
+
 // check returns an error for an index without a member.
 func (c *Cluster) check(indices ...int) error {
 	n := len(c.Members())

@@ -32,6 +32,7 @@ type Member struct {
 
 	id      atomic.Uint64
 	process atomic.Pointer[process] // nil before the first start
+	frozen  atomic.Pointer[process]
 	learner atomic.Bool
 	removed atomic.Bool // from the member list
 }
@@ -159,11 +160,21 @@ func (m *Member) Freeze() error {
 	if err := m.signal(freeze); err != nil {
 		return err
 	}
+	m.frozen.Store(m.process.Load())
 	return stopped(m.PID())
 }
 
 // Thaw resumes a frozen member.
-func (m *Member) Thaw() error { return m.signal(thaw) }
+func (m *Member) Thaw() error {
+	m.frozen.Store(nil)
+	return m.signal(thaw)
+}
+
+// Frozen reports whether the process that runs now is frozen.
+func (m *Member) Frozen() bool { return m.Running() && m.frozen.Load() == m.process.Load() }
+
+// Syncs reports whether the member waits for the disk of this machine. etcd 3.4 cannot do otherwise.
+func (m *Member) Syncs() bool { return m.c.o.Fsync || m.version == "3.4" }
 
 func (m *Member) signal(send func(*os.Process) error) error {
 	if !m.Running() {

@@ -33,6 +33,9 @@ var Faults = []Fault{
 	{"empty", "invalid", func(context.Context) ([]byte, error) { return []byte{}, nil }},
 }
 
+// WrongPassword is how etcd rejects a login.
+var WrongPassword = Fault{"wrong password", "auth", rejecting(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")}
+
 // Wires are the kinds of broken connections, by name.
 var Wires = map[string]Wire{"refuse": Refuse, "reset": Reset, "hang": Hang, "trickle": Trickle}
 
