@@ -156,7 +156,7 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 		return nil
 	case s.has(Unreachable):
 		return findOutWhatIsDown(s, f)
-	case f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused):
+	case f.runs && !s.has(QuorumLost) && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused):
 		return do("If "+f.Member+" is not just starting or stopping, compare the addresses at which it listens (--listen-client-urls) "+
 			"with the endpoint, and check the firewall. On its host:", "ss -ltnp")
 	}
