@@ -36,7 +36,7 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 	{
 		ID: StatusDenied, Meaning: "Our user may not read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
 		Steps: grantRoot("In this release, only root can read the status or the member list. In 3.5.32, 3.6.12, 3.7.0 and later, any user can. " +
-			"If you cannot upgrade yet, grant the role root:"),
+			"Log in as a user who has the role root, or upgrade, or grant that role:"),
 		Alert: CatchAll,
 	},
 	{
@@ -79,10 +79,11 @@ func (s *Situation) user() string {
 
 func logIn(s *Situation, _ Finding) []display.Step {
 	if s.Config.Auth.Username == "" {
-		return do("etcd requires authentication. Create a user without any role, then use --username and --password-file, "+
-			"or a client certificate with the user as its common name:", "ETCDCTL_USER=root etcdctl user add "+s.user())
+		return do("etcd requires authentication. Set --username and --password-file, or --cert and --key to a certificate with a user "+
+			"as its common name. If there is no user for monitoring yet, create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.user())
 	}
-	return do("etcd rejects the login. Check that the user exists and that the password is correct:",
+	return do("etcd rejects the login. Check --username and the password that we were given. If both are as intended, check that the user "+
+		"exists, and as a last resort set its password again:",
 		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
 }
 

@@ -42,7 +42,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 	{
 		ID: CertificateWrongName, Meaning: "The certificate of a member does not name its address.", Needs: []Source{Handshakes, Log},
 		Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
+		Steps: oursFirst(expectItsName, "Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
 			"There, this shows what it names:", "openssl x509 -noout -subject -ext subjectAltName -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
@@ -56,12 +56,29 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 	{
 		ID: CertificateOtherCA, Meaning: "The certificate of a member is from another CA than that of its peers, or than ours.",
 		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts, and that of our --cacert. If only ours differs, "+
-			"correct --cacert. A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
+		Steps: oursFirst(trustItsCA, "Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts. "+
+			"A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
 }}
+
+// These steps change a setting of ours, and leave etcd as it is.
+const (
+	expectItsName = "Use a name or an address that the certificate has in --endpoints, or set --tls-server-name to one."
+	trustItsCA    = "Set --cacert to the certificate of the CA that has issued those of the members."
+)
+
+// oursFirst returns the steps for a certificate that does not fit. If it is we who reject it, other clients may well
+// accept it, and the change to etcd comes second.
+func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
+	return func(_ *Situation, f Finding) []display.Step {
+		if !f.forClients {
+			return do(ofEtcd, commands...)
+		}
+		return []display.Step{display.Do(ours), display.Do("Only if other clients fail, too: "+ofEtcd, commands...)}
+	}
+}
 
 // Mismatch reports whether the finding is about a certificate that does not fit, apart from its dates.
 func (f Finding) Mismatch() bool {
@@ -111,14 +128,18 @@ func findMismatches(s *search) {
 			continue
 		}
 
-		if c.MissingName != "" && (server || !guessed) {
+		if c.MissingName != "" && ((server && s.rejectsName(c)) || (peer && !guessed)) {
 			addMismatch(s, CertificateWrongName, c, fmt.Sprintf("does not name %s. It names %s.", c.MissingName, c.Names))
 		}
 		if c.NotForServers {
 			addMismatch(s, CertificateWrongUsage, c, "does not allow server authentication.")
 		}
 		if peer && c.NotForClients {
-			addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
+			f := addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
+			if !s.mayConnectWith(c) {
+				f.Severity, f.mend = cluster.Info, do("If the member has --peer-client-cert-file, nothing is to be done. "+
+					"Otherwise, issue that certificate again, for both server and client authentication.")
+			}
 		}
 		if server && c.Foreign {
 			addMismatch(s, CertificateOtherCA, c, notOurCA(c, s.Certificates))
@@ -130,10 +151,44 @@ func findMismatches(s *search) {
 	findOddIssuers(s, ofPeers)
 }
 
+// rejectsName reports whether a connection of ours has failed for the name in a server's certificate. With
+// --tls-server-name, it need not have the address at which we see it.
+func (e *Evidence) rejectsName(c cluster.Certificate) bool {
+	return slices.ContainsFunc(e.Verdict.Failed, func(f cluster.EndpointFailure) bool {
+		return f.Endpoint == c.Endpoint && f.Failure.Reason == cluster.ReasonTLSNameMismatch
+	})
+}
+
+// mayConnectWith reports whether there is evidence that a member connects to its peers with a certificate that is only for
+// servers. We cannot see its --peer-client-cert-file, but a member that works with such a certificate shows that flag in use.
+func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
+	var own *cluster.Member
+	running, othersWork := 0, false
+	for _, other := range e.Certificates {
+		if other.Kind != "peer" {
+			continue
+		}
+
+		m := e.member(e.presenterOf(other))
+		works := m != nil && cluster.IsTrue(m.Confirmed)
+		if works && other.NotForClients {
+			return false
+		}
+		if other == c {
+			own = m
+		}
+		running, othersWork = running+1, othersWork || works
+	}
+
+	cutOff, neverFormed := own != nil && cluster.IsTrue(own.Partition), len(e.Verdict.List) == 0 && running > 1 && !e.Verdict.Up
+	return cutOff || othersWork || neverFormed
+}
+
 // addMismatch names no member, because a certificate that its peers reject can cut off either side.
-func addMismatch(s *search, id ID, c cluster.Certificate, what string) {
+func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
 	f.presenter, f.forClients = s.presenterOf(c), c.Kind == "server"
+	return f
 }
 
 // presenterOf returns the member at whose address a certificate was seen; "" unless there is exactly one.
@@ -242,20 +297,23 @@ func mendHandshakes(s *Situation) (steps []display.Step) {
 
 		own := s.Config.TLS.CertFile
 		switch {
-		case r == cluster.ReasonTLSUnknownCA && s.has(CertificateOtherCA):
-			steps = append(steps, display.Do("Set --cacert to the certificate of the CA that has issued those of the members."))
-		case r == cluster.ReasonTLSUnknownCA && s.Config.TLS.CAFile == "":
-			steps = append(steps, display.Do(r.Help()+" Set --cacert to the certificate of that CA."))
+		case r == cluster.ReasonTLSUnknownCA:
+			steps = append(steps, display.Do(trustItsCA))
+		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding says what it names.
+			steps = append(steps, display.Do(expectItsName))
+		case r == cluster.ReasonTLSNameMismatch:
+			steps = append(steps, display.Do(expectItsName+" This shows what it has:", showCertificate(f.Endpoint)))
 		case r == cluster.ReasonTLS:
 			steps = append(steps, display.Do(r.Help()+" Check whether the endpoint must begin with http or https, "+
 				"and the certificate that the member presents:", showCertificate(f.Endpoint)))
 		case r != cluster.ReasonTLSClientCertRejected:
-			steps = append(steps, display.Do(r.Help()+" Check the certificate that the member presents:", showCertificate(f.Endpoint)))
+			steps = append(steps, display.Do(r.Help()+" Check the clock of this host, and the certificate that the member presents:", showCertificate(f.Endpoint)))
 		case own == "":
 			steps = append(steps, display.Do("The members require a client certificate. Set --cert and --key."))
 		default:
-			steps = append(steps, display.Do("The members reject our client certificate. It must be valid, allow client authentication, and be "+
-				"signed by a CA in the file that etcd's --trusted-ca-file names. If other CAs are between the two, append their certificates to ours:",
+			steps = append(steps, display.Do("The members reject our client certificate. Set --cert and --key to one that is valid, allows client "+
+				"authentication, and is signed by a CA in the file that etcd's --trusted-ca-file names. "+
+				"If other CAs are between the two, append their certificates to ours:",
 				"openssl x509 -noout -subject -issuer -dates -ext extendedKeyUsage -in "+display.ShellQuote(own)))
 		}
 	}

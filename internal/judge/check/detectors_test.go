@@ -148,6 +148,8 @@ func TestCertificates(t *testing.T) {
 		{"for 300 days", Expires(300 * 24 * time.Hour), ""},
 		{"for 30 hours", Expires(30 * time.Hour), "critical certificate_expiring"},
 		{"for clients only", Three().Presents(certificate{Kind: "peer", NotForServers: true}), "warning certificate_wrong_usage"},
+		{"for servers only, and it works", Three().Presents(forServers(1), forServers(2)), "info certificate_wrong_usage, info certificate_wrong_usage"},
+		{"for servers only, and all are cut off", Of(Leaderless, Leaderless, Leaderless).Presents(forServers(1)), "warning certificate_wrong_usage"},
 		{"not from our CA, and all works", Three().Presents(ours, foreign), ""},
 		{"not from our CA, and it fails", Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(ours, foreign), "warning certificate_other_ca"},
 		{"a CA for peers", Three().Presents(ours, PeerCertificate("a", "02"), PeerCertificate("b", "02")), ""},

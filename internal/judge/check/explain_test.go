@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -18,11 +19,20 @@ func explanationsOf(c Cluster) []check.Explanation {
 	return view.Explanations()
 }
 
+// forServers returns the peer certificate of a member that needs --peer-client-cert-file.
+func forServers(member int) cluster.Certificate {
+	c := PeerCertificate(fmt.Sprint("m", member), "")
+	c.Endpoint, c.NotForClients = fmt.Sprintf("http://m%d:2380", member), true
+	return c
+}
+
 func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 	misnamed := cluster.Certificate{Kind: "server", Endpoint: "http://m2:2379", Subject: "CN=x", MissingName: "m2", Names: "x"}
 	rejected, hangs := Fails(cluster.ReasonTLSNameMismatch), Fails(cluster.ReasonTimeout)
 	twoFaults := Of(Well, rejected, hangs, Well, Well).Presents(misnamed)
 	latent := Of(Leaderless, Killed, hangs).Presents(cluster.Certificate{Kind: "peer", NotForClients: true})
+	forBoth := forServers(1)
+	forBoth.NotForClients = false
 	slow := func(kind cause.Kind, member string) Cluster {
 		return Three().SlowFor(0, kind, member, "It takes 123 ms.")
 	}
@@ -43,7 +53,13 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		{cluster: Of(Leaderless, Killed, Killed).SlowFor(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
 		{cluster: Of(Well, Holds(0.9*GiB), Killed), alert: "database_near_quota m2", want: "Found (database_near_quota on m2)"},
 		{cluster: Of(rejected, rejected, rejected).Presents(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
-		{cluster: latent, alert: "member_down m3", want: "Probable cause (certificate_wrong_usage)"},
+		{cluster: latent, alert: "member_down m3", want: "Found (member_down on m3)"},
+		{cluster: Of(Well, Well, hangs).Presents(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},
+		{cluster: Three().Presents(forServers(1), forServers(2), forServers(3)), alert: check.CatchAllKind + "  certificate_wrong_usage"},
+		{
+			cluster: Of(Well, Well, hangs).Presents(forBoth, forServers(3)),
+			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
+		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
 		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "First step: Do not remove members."},
 		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "was at its space quota"},

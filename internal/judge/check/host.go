@@ -56,8 +56,8 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: NoAcceptedCertificate, Meaning: "A member asks for a client certificate, and none on its host is accepted.", Needs: onHostOnly,
 		Traits: DecidesHealth, Runbook: "etcd-permissions#a-certificate-instead-of-a-password",
-		Steps: fixed("If that file is not the authority of its clients, put the right one back, and restart the member. "+
-			"Otherwise, name the certificate of a client:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
+		Steps: fixed("Name the certificate of a client. If that file is not the authority of its clients, put the right one back instead, "+
+			"and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},
 	{
 		ID: OtherMemberHere, Meaning: "This host has a member that is not of the cluster in the report.", Needs: onHostOnly,

@@ -262,6 +262,9 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 	if (len(failed) == 0 || slices.ContainsFunc(failed, silent)) && !s.logsShowWhyAllStopped() {
 		steps = append(steps, s.lookAtMember("Find out whether the network or etcd is down. On the members' hosts:"))
 	}
+	if slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason == cluster.ReasonDNS }) {
+		steps = append(steps, display.Do("A host name does not resolve here. Correct it in --endpoints, or use the address."))
+	}
 	return steps
 }
 

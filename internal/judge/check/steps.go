@@ -28,7 +28,7 @@ type Situation struct {
 
 // Advise returns the findings with their steps and runbooks.
 func Advise(findings []Finding, s Situation) []Finding {
-	s.findings, s.site = findings, s.Config.SiteOf(s.clues()...)
+	s.findings, s.site = findings, s.platform()
 	advised := make([]Finding, len(findings))
 	for i, f := range findings {
 		c := f.ID.Check()
@@ -122,9 +122,9 @@ func (s *Situation) membersWith(id ID) (labels []string) {
 }
 
 // member returns the member with that label; nil if it was not observed.
-func (s *Situation) member(label string) *cluster.Member {
-	for i := range s.Verdict.Members {
-		if m := &s.Verdict.Members[i]; m.Label == label {
+func (e *Evidence) member(label string) *cluster.Member {
+	for i := range e.Verdict.Members {
+		if m := &e.Verdict.Members[i]; m.Label == label {
 			return m
 		}
 	}
@@ -141,6 +141,15 @@ func onHost(member string) string { return "On the host of " + cmp.Or(member, "e
 func (s *Situation) where() platform.Site {
 	s.usedSite = true
 	return s.site
+}
+
+// platform returns the site of the members. Certificates at a platform's paths say nothing about a member of this
+// host that is known to have been started by something else.
+func (s *Situation) platform() platform.Site {
+	if s.Host != nil && len(s.Host.Members) > 0 && !s.Host.Members[0].InContainer {
+		return s.Config.Site
+	}
+	return s.Config.SiteOf(s.clues()...)
 }
 
 // clues returns what the evidence has of paths and addresses, from which the platform may follow.

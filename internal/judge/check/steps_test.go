@@ -47,9 +47,28 @@ func TestPlan(t *testing.T) {
 		"expired and down":          {Of(Fails(cluster.ReasonTLSExpired), Killed), []string{"openssl s_client", "sudo etcd-monitor diagnose"}, ""},
 		"our certificate":           {Of(Fails(cluster.ReasonTLSClientCertRejected)), []string{"extendedKeyUsage -in own.crt"}, "sudo"},
 		"an unknown CA":             {Of(Well, Well, Fails(cluster.ReasonTLSUnknownCA)), []string{"Set --cacert"}, ""},
+		"another name":              {Of(Fails(cluster.ReasonTLSNameMismatch)), []string{"--tls-server-name", "openssl s_client"}, "Issue"},
+		"a name that is not known":  {Of(Fails(cluster.ReasonDNS)), []string{"Correct it in --endpoints"}, ""},
+		"no login":                  {Of(Fails(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
 		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the port of the endpoint"}, "sudo"},
 		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the port", "sudo etcd-monitor diagnose"}, ""},
 		"no permission":             {Of(Fails(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
+
+		// Our own setting comes before a change to etcd.
+		"a certificate for another name": {
+			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
+			[]string{"--tls-server-name", "Issue a new one"}, "",
+		},
+		"a certificate of another CA": {
+			Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(cluster.Certificate{Kind: "server", Foreign: true}),
+			[]string{"Set --cacert", "new certificates"}, "",
+		},
+		"a name that we do not expect of it": {
+			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "Issue a new one",
+		},
+		"a peer's certificate for another name": {
+			Three().Presents(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new one"}, "--tls-server-name",
+		},
 
 		"a learner has caught up":         {Of(Well, behind(cluster.CaughtUp)), []string{"ctl member promote 2"}, "behind"},
 		"a learner is behind":             {Of(Well, behind(cluster.CaughtUp+1)), []string{"5001 entries behind"}, "promote"},

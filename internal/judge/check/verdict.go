@@ -56,7 +56,7 @@ func explains(cause, effect *Finding) bool {
 		return false // A log covers many episodes, and its detector has compared their times.
 	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
-	case effect.silent && cause.Source == Handshakes:
+	case cause.Source == Handshakes && (effect.silent || cause.Severity == cluster.Info):
 		return false
 	case cause.learner && slices.Contains(aboutVotes, effect.ID):
 		return false

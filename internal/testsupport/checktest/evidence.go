@@ -128,7 +128,7 @@ func PeerCertificate(host, keyID string) cluster.Certificate {
 
 var (
 	copiedCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m1", MissingName: "m2", Names: "m1"}
-	serverCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m2", NotForClients: true}
+	clientCertificate = cluster.Certificate{Kind: "peer", Endpoint: "https://m2:2380", Subject: "CN=m2", NotForServers: true}
 )
 
 // ForKubernetes returns the cluster with API servers that have these versions of etcd's library.

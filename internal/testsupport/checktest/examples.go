@@ -93,7 +93,7 @@ var Examples = []Example{
 	{check.CertificateExpired, Expires(-3 * time.Minute), "The certificate CN=m1 of https://m1:2379 expired 3 minutes ago."},
 	{check.CertificateExpiring, Expires(7 * 24 * time.Hour), "expires in 7 days."},
 	{check.CertificateWrongName, Three().Presents(copiedCertificate), "does not name m2. It names m1."},
-	{check.CertificateWrongUsage, Three().Presents(serverCertificate), "does not allow client authentication"},
+	{check.CertificateWrongUsage, Three().Presents(clientCertificate), "does not allow server authentication"},
 	{check.CertificateOtherCA, Three().Presents(PeerCertificate("m1", "02"), PeerCertificate("m2", "01"), PeerCertificate("m3", "01")), "same name"},
 
 	{check.ReleaseLosesData, Of(Runs("3.5.2")), "Member m1 runs etcd 3.5.2, which can lose data: upgrade it now, to 3.5.33 or later."},
