@@ -45,6 +45,11 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 		}
 
 		h := &onHost{Host: only, ctl: s.ctl(base)}
+		if there != nil { // Its peers may serve only with TLS. The files of a container are open only in this process.
+			if base = there.WithTLS(base); !there.InContainer {
+				h.ctl = s.ctl(base)
+			}
+		}
 		h.recovers = len(hosts) == 1 && slices.Contains(hosts[0].Members, there) && s.file == "" && !s.overridesConnection()
 		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: h}
 	}
@@ -63,9 +68,9 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
 			}
 		}
-		if m.Foreign && (base.Auth.Enabled() || base.TLS.Enabled) {
+		if !m.GetsLogin() && (base.Auth.Enabled() || base.TLS.Enabled) {
 			h.Notes = append(slices.Clip(h.Notes), "Your login and certificates were not used for "+m.Describe()+
-				", which no unit or manifest describes. If you trust it, name it with --endpoints.")
+				", whose addresses another user can choose. If you trust it, name it with --endpoints.")
 		}
 		byName[c.Name] = h
 	}
@@ -104,7 +109,7 @@ func defaultAnswers(ctx context.Context, there *host.Member, encrypted bool) boo
 	if there == nil || there.InUse().Partial || there.Process.FileChanged {
 		return cli.DefaultAnswers(ctx, encrypted)
 	}
-	return encrypted || there.ServesPlainly(host.DefaultSocket)
+	return encrypted != there.ServesPlainly(host.DefaultSocket)
 }
 
 // nothingRuns reports whether there is no point in watching, because the host has no member that could answer.

@@ -148,15 +148,21 @@ func (h *Host) Claim(v *cluster.Verdict) {
 }
 
 // ClientEndpoint returns the first of the URLs that a member advertises which can lead to it from here, or none.
-// A link-local address is left out, because the metadata service of a cloud has one.
-func ClientEndpoint(advertised []string) []string {
+// A loopback address is the last choice, because it leads to this host. A link-local one is left out, because the
+// metadata service of a cloud has one.
+func ClientEndpoint(advertised []string) (endpoint []string) {
 	for _, text := range advertised {
 		u, err := ParseURL(text)
-		if socket, _ := u.Socket(); err == nil && !u.Unix() && !socket.Addr().IsUnspecified() && !socket.Addr().IsLinkLocalUnicast() {
+		socket, _ := u.Socket()
+		switch address := socket.Addr(); {
+		case err != nil, u.Unix(), address.IsUnspecified(), address.IsLinkLocalUnicast():
+		case !address.IsLoopback():
 			return []string{u.String()}
+		case endpoint == nil:
+			endpoint = []string{u.String()}
 		}
 	}
-	return nil
+	return endpoint
 }
 
 // Reach returns a cluster with the way to the members of each host. The first keeps its name.
@@ -188,7 +194,7 @@ func (h *Host) reach(c config.Cluster) config.Cluster {
 		endpoints = withNew(nil, slices.Concat(Texts(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 
-	if lead.Foreign { // The user's login is not meant for it.
+	if !lead.GetsLogin() {
 		c.Auth, c.TLS = config.Auth{}, config.TLS{}
 	}
 	if len(endpoints) > 0 {
@@ -197,14 +203,23 @@ func (h *Host) reach(c config.Cluster) config.Cluster {
 	if len(c.MetricsURLs) == 0 {
 		c.MetricsURLs = metrics
 	}
-	if to := lead.Connection; to.CA != "" || to.Cert != "" {
-		c.TLS.Enabled, c.TLS.CAFile, c.TLS.ServerName = true, cmp.Or(c.TLS.CAFile, to.CA), cmp.Or(c.TLS.ServerName, to.ServerName)
-		c.TLS.CertFile, c.TLS.KeyFile = cmp.Or(c.TLS.CertFile, to.Cert), cmp.Or(c.TLS.KeyFile, to.Key)
-	}
 
 	given := c.Site.Name
 	c.Site, c.DiscoverMembers = lead.Site, c.DiscoverMembers && !lead.Foreign
 	c.Site.Name = cmp.Or(given, c.Site.Name)
+	return lead.WithTLS(c)
+}
+
+// WithTLS returns the cluster with the member's files for TLS, unless the user has named others, or no connection
+// would use them.
+func (m *Member) WithTLS(c config.Cluster) config.Cluster {
+	encrypted := func(endpoint string) bool { u, err := ParseURL(endpoint); return err == nil && u.TLS() }
+	used := (c.DiscoverMembers && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
+
+	if to := m.Connection; used && (to.CA != "" || to.Cert != "") {
+		c.TLS.Enabled, c.TLS.CAFile, c.TLS.ServerName = true, cmp.Or(c.TLS.CAFile, to.CA), cmp.Or(c.TLS.ServerName, to.ServerName)
+		c.TLS.CertFile, c.TLS.KeyFile = cmp.Or(c.TLS.CertFile, to.Cert), cmp.Or(c.TLS.KeyFile, to.Key)
+	}
 	return c
 }
 
@@ -248,7 +263,8 @@ func (m *Member) peers() (endpoints []string) {
 		}
 	}
 
-	own, err := ParseURL(m.Connection.Endpoint)
+	// On its loopback, it may have another scheme or port than for other hosts.
+	own, err := ParseURL(append(ClientEndpoint(Texts(m.Settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
 	if known && len(stored.Members) > 0 || err != nil {
 		return endpoints
 	}

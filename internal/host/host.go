@@ -78,6 +78,8 @@ type Member struct {
 	// Foreign marks a process of another user that no trusted file describes. Nothing that it says may
 	// lead to a command, to another host, or to a file that its user cannot read.
 	Foreign bool
+	// Author names a system user who can write its settings, and is not its own user; "" if there is none.
+	Author string
 	// InContainer says that its paths are not those of the host, and that no manifest maps them.
 	InContainer bool
 	// OwnNetwork says that its addresses and ports are not those of the host.
@@ -119,7 +121,7 @@ type Process struct {
 // Path is what etcd finds at a path in its settings.
 type Path struct {
 	Name   string // as in the settings
-	OnHost string // "" if no volume of its pod has it
+	OnHost string // "" if no volume of its pod has it, or if a user who can choose the path may not use it
 
 	Missing bool
 	Mode    fs.FileMode
@@ -190,7 +192,7 @@ type Stored struct {
 	Replay *Replay
 }
 
-// Connection is how we reach a member. Its files are paths on the host.
+// Connection is how we reach a member. Its files are paths on the host. Beside an endpoint without TLS, they are for its peers.
 type Connection struct {
 	Endpoint, MetricsURL string // "" if there is none
 	CA, Cert, Key        string
@@ -241,6 +243,10 @@ func (m *Member) Describe() string {
 // Quotable reports whether its settings may appear in a report. Those of containers and of other users are
 // not the administrator's words.
 func (m *Member) Quotable() bool { return !m.Foreign && !m.InContainer || m.Settings.Plain() }
+
+// GetsLogin reports whether the user's login and certificates may be sent to where its settings lead. The member's own
+// user gets them anyway, but another author could let the settings of a stopped member lead to a server of its own.
+func (m *Member) GetsLogin() bool { return !m.Foreign && (m.Author == "" || m.Process != nil) }
 
 // Paths returns its files and its data directory.
 func (m *Member) Paths() (all []Path) {

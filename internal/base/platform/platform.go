@@ -19,6 +19,7 @@ const (
 	Systemd   Name = "systemd"
 	Debian    Name = "debian"
 	Kubeadm   Name = "kubeadm"
+	StaticPod Name = "static-pod"
 	Kubespray Name = "kubespray"
 	KOps      Name = "kops"
 	K3s       Name = "k3s"

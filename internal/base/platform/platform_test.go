@@ -15,7 +15,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the generated parts of docs/platforms.md")
 
-var generated = regexp.MustCompile(`(?s)<!-- generated: (\w+) -->\n.*?<!-- end -->\n`)
+var generated = regexp.MustCompile(`(?s)<!-- generated: ([\w-]+) -->\n.*?<!-- end -->\n`)
 
 func TestDocument(t *testing.T) {
 	const path = "../../../docs/platforms.md"
@@ -107,6 +107,19 @@ func TestInfer(t *testing.T) {
 	} {
 		if got := Infer(strings.Fields(clues)...); got != want {
 			t.Errorf("%s: %q, want %q", clues, got, want)
+		}
+	}
+}
+
+func TestFlagsBelongInAFileThatIsRead(t *testing.T) {
+	for site, want := range map[Site]string{
+		{Name: Debian}: "/etc/default/etcd",
+		{Name: Debian, ConfigFile: "/etc/etcd.yml"}: "/etc/etcd.yml",
+		{Name: K3s}: "/etc/rancher/k3s/config.yaml",
+		{Name: K3s, ServerConfig: "/opt/k3s.yaml"}: "/opt/k3s.yaml",
+	} {
+		if files := regexp.MustCompile(`/[\w/.]*\w`).FindAllString(site.Configure(), -1); !slices.Equal(files, []string{want}) {
+			t.Errorf("%+v: %s", site, site.Configure())
 		}
 	}
 }

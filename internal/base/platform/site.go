@@ -16,6 +16,8 @@ type Site struct {
 	Unit, Manifest, DataDir string
 	// ConfigFile is etcd's --config-file, if a command can append a key to it. With one, etcd ignores all flags and variables.
 	ConfigFile string
+	// ServerConfig is the configuration file of k3s or RKE2, if that is known.
+	ServerConfig string
 	// WALDir is etcd's --wal-dir, if the member is known to have one.
 	WALDir string
 	// PlanID is that of the plan that is being printed, if any; see [Mark].
@@ -47,7 +49,12 @@ func (s Site) Caveat() string {
 func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.row().DataDir, UsualDataDir) }
 
 // Configure says where flags belong; "" if that is unknown.
-func (s Site) Configure() string { return s.Name.row().Configure }
+func (s Site) Configure() string {
+	if s.ConfigFile != "" {
+		return "Flags are keys in " + s.ConfigFile + "."
+	}
+	return strings.ReplaceAll(s.Name.row().Configure, "{config}", cmp.Or(s.ServerConfig, "/etc/rancher/"+string(s.Name)+"/config.yaml"))
+}
 
 // Status returns the commands that show whether the member runs.
 func (s Site) Status() []string { return s.fill(s.Name.row().Status) }

@@ -22,6 +22,8 @@ const (
 // These stand for the commands that check and set the [Mark] of a plan.
 const once, done = "{once}", "{done}"
 
+const usualManifest = "/etc/kubernetes/manifests/etcd.yaml"
+
 const findOnHost = "sudo etcd-monitor diagnose"
 
 // unknown has only what is right everywhere.
@@ -39,22 +41,28 @@ var table = []Platform{
 	}),
 	underSystemd(Platform{
 		Name: Debian, Title: "Debian's package", WasRun: true, DataDir: "/var/lib/etcd/default",
-		Recognised: "a unit that reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)|^/etc/default/etcd$`),
+		Recognised: "the unit of the package, which reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)`),
 		Configure: "Flags are variables in /etc/default/etcd.",
 	}),
-	{
-		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: "/etc/kubernetes/manifests/etcd.yaml", DataDir: UsualDataDir,
-		Recognised: "a static pod that runs etcd", sign: regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
-		Status: []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
-		Stop:  []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
-		Start: []string{unpark}, Resume: byKubelet,
-		Renew:     []string{"kubeadm certs renew all"},
-		Configure: "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
-	},
+	underKubelet(Platform{
+		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
+		Recognised: "a static pod with kubeadm's annotation",
+		sign:       regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
+		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
+		Renew:      []string{"kubeadm certs renew all"},
+		Configure:  "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
+	}),
+	underKubelet(Platform{
+		Name: StaticPod, Title: "a static pod", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
+		Recognised: "any other static pod that runs etcd",
+		Log:        []string{"etcd-monitor explain /var/log/pods/*/etcd/*.log"},
+		Configure:  "Flags are in the manifest.",
+	}),
 	underSystemd(Platform{
 		Name: Kubespray, Title: "kubespray", DataDir: UsualDataDir,
-		Recognised: "a unit with certificates in /etc/ssl/etcd/ssl", sign: regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
-		Configure: "Flags are in /etc/etcd.env, which Ansible overwrites: set them in the inventory, too, as in etcd_extra_vars.",
+		Recognised: "a unit that reads /etc/etcd.env, with certificates in /etc/ssl/etcd/ssl",
+		sign:       regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
+		Configure:  "Ansible overwrites the file of variables that the unit names: set flags in the inventory, too, as in etcd_extra_vars.",
 	}),
 	{
 		Name: KOps, Title: "kOps", sign: regexp.MustCompile(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
@@ -111,20 +119,18 @@ var table = []Platform{
 		Replace: display.Do("Remove it, and reset its node, which erases all of its /var. It then joins as a learner:",
 			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
 	},
-	{
+	underKubelet(Platform{
 		Name: OpenShift, Title: "OpenShift", Manifest: "/etc/kubernetes/manifests/etcd-pod.yaml", DataDir: UsualDataDir,
 		Recognised: "the static pod in the namespace openshift-etcd",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
-		Status:     []string{"crictl ps -a --name etcd"}, Log: []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
-		Stop:  []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"},
-		Start: []string{unpark}, Resume: byKubelet,
-		Configure: "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
+		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
+		Configure:  "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
 		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+
 			"of the same cluster and patch release, in one directory:", "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
 		Recover: display.Do("Before 4.18, restore a backup. From then on, run this on the node with the latest data:",
 			"sudo -E /usr/local/bin/quorum-restore.sh"),
 		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
-	},
+	}),
 	{
 		Name: Pod, Title: "a pod", DataDir: UsualDataDir, sign: regexp.MustCompile(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
 		Status: []string{"kubectl describe pod POD"}, Log: []string{"kubectl logs POD -c etcd | etcd-monitor explain"},
@@ -166,6 +172,14 @@ func underSystemd(p Platform) Platform {
 	return p
 }
 
+// underKubelet completes a platform whose etcd is a static pod.
+func underKubelet(p Platform) Platform {
+	p.Status = []string{"crictl ps -a --name etcd"}
+	p.Stop = []string{park, "while crictl ps -q --name '^etcd$' | grep -q .; do sleep 1; done"}
+	p.Start, p.Resume = []string{unpark}, byKubelet
+	return p
+}
+
 const inRancher = "/server/db/etcd"
 
 // rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
@@ -174,7 +188,7 @@ func rancher(own Platform) Platform {
 	p := underSystemd(own)
 	p.Log, p.Stop = own.Log, own.Stop
 	p.DataDir, p.sign = "/var/lib/rancher/"+name+inRancher, regexp.MustCompile(`^/var/lib/rancher/`+name+`/`)
-	p.Configure = "Flags are in /etc/rancher/" + name + `/config.yaml, as in etcd-arg: ["quota-backend-bytes=8589934592"].`
+	p.Configure = `Flags are in {config}, as in etcd-arg: ["quota-backend-bytes=8589934592"].`
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 

@@ -31,6 +31,13 @@ func (m *machine) connect(c *candidate, r reach) {
 	if certFile == "" && s.On("auto-tls") {
 		certFile = c.at(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
+
+	// What root has started has opened these files already, whoever has written its arguments.
+	authors := c.authors
+	if _, fromFile := s.ConfigFile(); c.process != nil && c.process.user.ID == 0 && !fromFile {
+		authors = nil
+	}
+	c.lends = func(path string) bool { return c.confined() || m.withheld(authors, need{path, toRead}) == "" }
 	chain := c.certificates(certFile)
 
 	endpoint, serverName, ok := m.endpoint(c, r, chain)
@@ -46,14 +53,36 @@ func (m *machine) connect(c *candidate, r reach) {
 		}
 	}
 	if !endpoint.TLS() {
+		c.connectToPeers(certFile, chain)
 		return
 	}
 
-	c.Connection.CA = c.pin(c.authority(certFile, chain))
+	// Without an authority, its certificate vouches for itself, which is enough for this one member.
+	authority := c.authority(certFile, chain)
+	if authority == "" && len(chain) > 0 {
+		authority = certFile
+	}
+	c.Connection.CA = c.pin(authority)
 	if trusted := c.at(s.Value("trusted-ca-file")); trusted != "" || s.On("client-cert-auth") {
 		p, accepted := c.clientPair(certFile, c.certificates(trusted))
 		c.Connection.Cert, c.Connection.Key, c.Connection.NoCertificate = c.pin(p.cert), c.pin(p.key), !accepted
 	}
+}
+
+// connectToPeers finds the files for TLS of a member that we reach without it, because the other members may
+// serve only with it. If it has no certificate for clients, that for its peers is the best guess.
+func (c *candidate) connectToPeers(certFile string, chain []*x509.Certificate) {
+	if len(chain) == 0 {
+		certFile = c.at(c.InUse().Value("peer-cert-file"))
+		chain = c.certificates(certFile)
+	}
+
+	authority := c.authority(certFile, chain)
+	trusted := cmp.Or(c.at(c.InUse().Value("trusted-ca-file")), authority)
+	if p, accepted := c.clientPair(certFile, c.certificates(trusted)); accepted {
+		c.Connection.Cert, c.Connection.Key = c.pin(p.cert), c.pin(p.key)
+	}
+	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // The member itself needs none of these files.
 }
 
 // at returns where we find a path of the member; "" if we do not.
@@ -67,6 +96,10 @@ func (c *candidate) at(name string) string {
 
 // read returns a file for the connection; nil if it cannot be read.
 func (c *candidate) read(path string) []byte {
+	if !c.lends(path) {
+		return nil
+	}
+
 	text, err := readFile(path)
 	if errors.Is(err, fs.ErrPermission) && !c.confined() && c.Connection.Denied == "" {
 		c.Connection.Denied = path
@@ -102,7 +135,7 @@ func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ 
 	// Clients know it by a name. To connect to that name lets the other members keep theirs, but a stranger chooses where it leads.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
-			if c.confined() {
+			if c.confined() || c.Author != "" {
 				return listen[0], u.Host, true
 			}
 			return u, "", true
@@ -130,7 +163,7 @@ func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
 func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []host.URL) {
 	var sockets []host.URL
 	for _, u := range listen {
-		if u.Unix() && !c.confined() && c.at(u.Host) != "" {
+		if u.Unix() && !c.confined() && c.at(u.Host) != "" && m.mayLend(c, c.at(u.Host), toChange) {
 			sockets = append(sockets, host.URL{Scheme: u.Scheme, Host: c.at(u.Host)})
 		}
 
@@ -164,8 +197,7 @@ func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []ho
 	return append(urls, sockets...)
 }
 
-// authority returns a file with the authority of the member's certificate. If the host has none, that
-// certificate vouches for itself, which is enough for this one member.
+// authority returns a file with the authority of the member's certificate; "" if the host has none.
 func (c *candidate) authority(certFile string, chain []*x509.Certificate) string {
 	s := c.InUse()
 	named := []string{c.at(s.Value("trusted-ca-file")), c.at(s.Value("peer-trusted-ca-file"))}
@@ -175,11 +207,7 @@ func (c *candidate) authority(certFile string, chain []*x509.Certificate) string
 			return file
 		}
 	}
-
-	if len(chain) == 0 {
-		return ""
-	}
-	return certFile
+	return ""
 }
 
 // maxBeside bounds the files that are tried. kubespray has three certificates for each host in one directory.

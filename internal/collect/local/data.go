@@ -54,7 +54,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	}
 
 	if c.Process == nil {
-		d.Elsewhere = dataElsewhere(ctx, &c.Member)
+		d.Elsewhere = dataElsewhere(ctx, &c.Member, func(dir string) bool { return m.mayLend(c, dir+"/member", toChange|toEnter) })
 	}
 	if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
 		if err := inspect(ctx, d, datadir.Identity); err != nil {

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"bytes"
 	"cmp"
 	"os"
 	"path/filepath"
@@ -23,6 +24,35 @@ func (m *machine) findDistributions() {
 	m.findMicroK8s()
 }
 
+// platformOfUnit names a package or an installer only by what sets it apart. Guides and other installers copy their paths.
+func (m *machine) platformOfUnit(u *unit, s service) platform.Name {
+	reads := func(files ...string) bool {
+		return slices.ContainsFunc(u.service["EnvironmentFile"], func(w host.Word) bool {
+			return slices.Contains(files, strings.TrimPrefix(w.Text, "-"))
+		})
+	}
+
+	// KubeKey has the files of kubespray, and a unit of its own for backups.
+	kubeKey := slices.ContainsFunc(m.units, func(other *unit) bool { return other.name == "backup-etcd" })
+	packaged := below(u.files[0], "/lib") || below(u.files[0], "/usr/lib") || strings.Contains(u.last("ExecStart").Text, "$DAEMON_ARGS")
+	switch {
+	case reads("/etc/default/etcd") && packaged:
+		return platform.Debian
+	case reads("/etc/etcd.env", "/etc/etcd-events.env") && !kubeKey &&
+		platform.Infer(s.environment.value("ETCD_CERT_FILE")) == platform.Kubespray:
+		return platform.Kubespray
+	}
+	return platform.Systemd
+}
+
+// platformOfManifest looks for the annotation that kubeadm writes since 1.18, even in a manifest that cannot be parsed.
+func platformOfManifest(content []byte) platform.Name {
+	if bytes.Contains(content, []byte("kubeadm.kubernetes.io/")) {
+		return platform.Kubeadm
+	}
+	return platform.StaticPod
+}
+
 // unitOf returns the unit that runs a program with one of these commands, and its arguments; nil if there is none.
 func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
 	for _, u := range m.units {
@@ -30,7 +60,7 @@ func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
 			continue
 		}
 		s := m.serviceOf(u)
-		if len(s.command) > 1 && slices.Contains(commands, s.command[1].Text) && m.trusts(host.User{}, s.files...) {
+		if len(s.command) > 1 && slices.Contains(commands, s.command[1].Text) && m.trusts(s.files...) {
 			return u, s
 		}
 	}
@@ -57,6 +87,7 @@ func (s service) option(names ...string) (value string) {
 // rancher is a server of k3s or RKE2, which share their code for etcd.
 type rancher struct {
 	unit        *unit // nil if there is none
+	config      string
 	dataDir     string
 	options     map[string]string
 	environment variables
@@ -78,11 +109,12 @@ func (m *machine) rancherOf(name platform.Name) rancher {
 	}
 
 	config := cmp.Or(s.environment.value(strings.ToUpper(string(name))+"_CONFIG_FILE"), s.option("--config", "-c"), "/etc/rancher/"+string(name)+"/config.yaml")
+	r.config = config
 	for _, file := range append([]string{config}, glob(config+".d/*.y*ml")...) {
 		text, ok := m.readDefinition(file)
 		if top, err := host.ParseYAML(file, []byte(text)); ok && err != nil {
 			m.note("%v.", err)
-		} else if ok && m.trusts(host.User{}, file) {
+		} else if ok && m.trusts(file) {
 			r.read(file, top)
 		}
 	}
@@ -117,6 +149,7 @@ func (r *rancher) read(file string, top *yaml.Node) {
 func (r *rancher) manage(c *candidate) {
 	c.clientPairs = []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
 	c.Generated, c.Prepared, c.written = true, true, r.etcdArgs
+	c.Site.ServerConfig = r.config
 	r.leftovers(c)
 	if info, err := os.Stat(r.dataDir + "/server/db/etcd/config"); err == nil {
 		c.Outdated = r.changed.After(info.ModTime())
@@ -149,8 +182,8 @@ func (m *machine) findRancher(name platform.Name) {
 	}
 
 	c := &candidate{}
-	r.manage(c)
 	c.Definition, c.Site, c.Wanted, c.User = config, site, r.unit == nil || r.unit.enabled, cluster.Known(host.User{Name: "root"})
+	r.manage(c)
 	if r.unit != nil {
 		c.Site.Unit = r.unit.name
 	}
@@ -218,7 +251,7 @@ func (m *machine) findK0s() {
 		"--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 		"--cert-file="+dir+"/pki/etcd/server.crt", "--key-file="+dir+"/pki/etcd/server.key")
 	c.Settings.Partial = true
-	if m.trusts(user, dir+"/etcd") {
+	if m.admits(&candidate{Member: c.Member}, dir+"/etcd") {
 		m.found = append(m.found, c)
 	}
 }
@@ -237,7 +270,8 @@ func (m *machine) findMicroK8s() {
 	}
 
 	// The snap lets the group microk8s write its arguments, and so run anything as root.
-	if !m.trusts(host.User{Group: m.accounts.groups["microk8s"]}, file) {
+	if why := m.accounts.influenceOn(file, host.User{Group: m.accounts.groups["microk8s"]}).doubt; why != "" {
+		m.note("%s is not believed, because %s.", file, why)
 		return
 	}
 

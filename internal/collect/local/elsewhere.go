@@ -19,7 +19,7 @@ var setAside = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
 
 // dataElsewhere returns the unused data directories near that of a member which have its name or its peer URL.
 // One of them may be where it ran before a setting was changed.
-func dataElsewhere(ctx context.Context, m *host.Member) (found []string) {
+func dataElsewhere(ctx context.Context, m *host.Member, mayUse func(dir string) bool) (found []string) {
 	own := filepath.Clean(m.Data.OnHost)
 	above := filepath.Dir(own)
 	near := slices.Concat([]string{above, platform.UsualDataDir}, filesIn(own, ""), filesIn(platform.UsualDataDir, ""))
@@ -34,6 +34,9 @@ func dataElsewhere(ctx context.Context, m *host.Member) (found []string) {
 	for _, dir := range slices.Compact(near) {
 		info, err := os.Stat(dir)
 		if err != nil || os.SameFile(self, info) || setAside.MatchString(dir) || lockedBy(filepath.Join(dir, "member/snap/db")) != 0 {
+			continue
+		}
+		if !mayUse(dir) {
 			continue
 		}
 

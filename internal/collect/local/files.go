@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,9 +59,17 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 // readDefinition reads a file that may describe a member. ok is false if it cannot be read; unless it is
 // missing, the host then says why.
 func (m *machine) readDefinition(path string) (text string, ok bool) {
-	content, err := readFile(path)
+	content, err := m.readUnlessLinked(path)
 	m.unread(path, err)
 	return string(content), err == nil
+}
+
+// readUnlessLinked does not follow the link of a user to a file that this user may not read.
+func (m *machine) readUnlessLinked(path string) ([]byte, error) {
+	if why := m.withheld(nil, need{path, toRead}); why != "" {
+		return nil, errors.New(why)
+	}
+	return readFile(path)
 }
 
 // unread records why a file or directory that may describe a member was not read.
@@ -74,54 +81,6 @@ func (m *machine) unread(path string, err error) {
 	case !slices.Contains(m.Denied, path):
 		m.Denied = append(m.Denied, path)
 	}
-}
-
-// trusts reports whether only root, we and the given user can write the files. If not, the host says so.
-func (m *machine) trusts(user host.User, files ...string) bool {
-	for _, file := range files {
-		if why := m.accounts.otherWriter(file, user); why != "" {
-			m.note("%s is not believed, because %s.", file, why)
-			return false
-		}
-	}
-	return true
-}
-
-// otherWriter says who else can change what a path leads to; "" if nobody can. Whoever can write a directory
-// on the way can replace the file, and so can the owner of a link.
-func (a accounts) otherWriter(path string, user host.User) string {
-	const maxLinks = 40 // as in Linux
-	at, rest, links := "/", strings.Split(path, "/"), 0
-	for len(rest) > 0 && links < maxLinks {
-		at, rest = filepath.Join(at, rest[0]), rest[1:]
-		info, err := os.Lstat(at)
-		if errors.Is(err, fs.ErrPermission) {
-			return "" // It has not been read either.
-		} else if err != nil {
-			return at + " has vanished" // and with it, who had written it
-		}
-
-		uid, gid, _ := ownerOf(info)
-		link, protected := info.Mode()&fs.ModeSymlink != 0, info.IsDir() && info.Mode()&fs.ModeSticky != 0
-		switch {
-		case uid != 0 && uid != user.ID && uid != os.Geteuid():
-			return fmt.Sprintf("%s belongs to the user %s", at, a.name(uid))
-		case link:
-			target, _ := os.Readlink(at) // If that fails, so does reading the file.
-			if links++; filepath.IsAbs(target) {
-				at = "/"
-			} else {
-				at = filepath.Dir(at)
-			}
-			rest = append(strings.Split(target, "/"), rest...)
-		case protected:
-		case info.Mode()&0o002 != 0:
-			return "every user can write " + at
-		case info.Mode()&0o020 != 0 && gid != 0 && gid != user.Group:
-			return fmt.Sprintf("the group %d can write %s", gid, at)
-		}
-	}
-	return ""
 }
 
 // accounts are the users and groups in the files of the host. Package os/user may load libraries, which a
@@ -171,10 +130,12 @@ func (a accounts) user(name string) (_ host.User, ok bool) {
 	return host.User{ID: id, Group: id, Name: name}, err == nil
 }
 
-func (a accounts) name(id int) string {
-	u, _ := a.user(strconv.Itoa(id))
-	return u.Name
+func (a accounts) withID(id int) host.User {
+	u, _ := a.user(strconv.Itoa(id)) // A number always gives one.
+	return u
 }
+
+func (a accounts) name(id int) string { return a.withID(id).Name }
 
 // table returns the fields of the lines of a file of the system, without comments. One that cannot be read is empty.
 func table(path string, split func(string) []string) (rows [][]string) {

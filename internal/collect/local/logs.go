@@ -32,9 +32,9 @@ var (
 const programLimit = 10 * time.Second
 
 // findLog adds the files to which etcd itself logs, or to which its process has been redirected.
-func (c *candidate) findLog() {
+func (c *candidate) findLog(mayRead func(file string) bool) {
 	for _, name := range logFilesOf(c.InUse()) {
-		if file := c.at(name); exists(file) {
+		if file := c.at(name); exists(file) && mayRead(file) {
 			c.Log.Files = append(c.Log.Files, file)
 		}
 	}

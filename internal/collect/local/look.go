@@ -1,10 +1,10 @@
 // Package local looks at this machine for members of etcd: at processes, units, static pods and the files
 // of distributions. It changes nothing, and runs only journalctl, and systemctl show and show-environment.
 //
-// It usually runs as root, so it is careful whom it believes. A definition counts only if nobody but root
-// and its own user can write it (files.go), and a process only if it is root's or matches one
-// (processes.go). Any other process is looked at with the rights of its user, from within its own root
-// directory (identity_linux.go).
+// It usually runs as root, so it is careful whom it believes. A definition counts only if nobody but root,
+// system users and its own user can write it, and leads only to files that these users may use themselves
+// (trust.go). A process counts only if it is root's or matches a definition (processes.go). Any other is
+// looked at with the rights of its user, from within its own root directory (identity_linux.go).
 package local
 
 import (
@@ -50,6 +50,10 @@ type candidate struct {
 	image   string   // of its pod
 	dir     string   // its working directory
 	volumes []volume // nil unless it is a static pod
+	// authors are the users, besides root and us, who can write its settings.
+	authors []host.User
+	// lends reports whether we may read a file to connect to it.
+	lends func(path string) bool
 	// clientPairs are the client certificates that its platform has for this purpose.
 	clientPairs []pair
 	process     *process
@@ -146,7 +150,7 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 		if !c.confined() {
 			look()
 			c.findVersion()
-			c.findLog()
+			c.findLog(func(file string) bool { return m.mayLend(&c, file, toRead) })
 			c.findParkedPods()
 			return &c.Member, nil
 		}

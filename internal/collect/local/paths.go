@@ -87,6 +87,14 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 			c.unchecked("The permissions of its user", err)
 		}
 	}
+	if c.confined() {
+		return p
+	}
+
+	// Without its place on the host, nothing reads it, and no step names it.
+	if why := m.withheld(c.authors, needed...); why != "" {
+		return host.Path{Name: name, Unchecked: why, Refused: p.Refused}
+	}
 	return p
 }
 
@@ -140,7 +148,7 @@ func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, text, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
-		if !c.Generated && !c.confined() && host.TakesLines(text) {
+		if !c.Generated && !c.confined() && host.TakesLines(text) && m.mayLend(c, file.OnHost, toChange) {
 			c.Site.ConfigFile = file.OnHost
 		}
 	}
@@ -164,8 +172,11 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 
 	// Its keys are all that counts, so it no longer matters what else we could not see.
 	file, text := m.fileOf(c, name)
-	if why := m.accounts.otherWriter(file.OnHost, c.userOrRoot()); !c.confined() && text != nil && why != "" {
-		file.Unchecked, text = why, nil
+	if text != nil && !c.confined() {
+		file.Unchecked = m.addAuthors(c, file.OnHost)
+	}
+	if file.Unchecked != "" {
+		text = nil
 	}
 	keys, err := host.Keys(name, text)
 	if errors.Is(err, host.ErrUnread) {

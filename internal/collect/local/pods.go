@@ -33,7 +33,7 @@ type volume struct {
 func (m *machine) findStaticPods() {
 	dirs := []string{usualManifests}
 	if text, err := readFile(kubeletConfig); err == nil {
-		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.trusts(host.User{}, kubeletConfig) {
+		if top, err := host.ParseYAML(kubeletConfig, text); err == nil && m.trusts(kubeletConfig) {
 			dirs[0] = cmp.Or(host.At(top, "staticPodPath").Value, usualManifests)
 		}
 	}
@@ -82,16 +82,16 @@ var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:
 
 // readManifest returns the member in a manifest, and the name of its pod; nil if it has none.
 func (m *machine) readManifest(file string) (_ *candidate, pod string) {
-	content, err := readFile(file)
+	content, err := m.readUnlessLinked(file)
 	if strings.Contains(filepath.Base(file), "etcd") {
 		m.unread(file, err)
 	}
-	if !mentionsEtcd.Match(content) || !m.trusts(host.User{}, file) {
+	c := &candidate{volumes: []volume{}}
+	if !mentionsEtcd.Match(content) || !m.admits(c, file) {
 		return nil, ""
 	}
 
-	c := &candidate{volumes: []volume{}}
-	c.Definition, c.Wanted, c.Site = file, true, platform.Site{Name: platform.Kubeadm, Manifest: file}
+	c.Definition, c.Wanted, c.Site = file, true, platform.Site{Name: platformOfManifest(content), Manifest: file}
 	c.User = cluster.Known(host.User{Name: "root"})
 	top, err := host.ParseYAML(file, content)
 	if err != nil {

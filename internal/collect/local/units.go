@@ -117,10 +117,10 @@ func (m *machine) addUnit(u *unit, s service, program string, settings host.Sett
 	c := &candidate{program: program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
 	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, settings, s.flaws
 	c.Settings.Partial = c.Settings.Partial || s.partial
-	c.Site = platform.Site{Name: platformOfUnit(s), Unit: u.name}
+	c.Site = platform.Site{Name: m.platformOfUnit(u, s), Unit: u.name}
 	c.Prepared = len(u.service["ExecStartPre"])+len(u.service["StateDirectory"]) > 0
 	m.findUser(c, u)
-	if !m.trusts(c.userOrRoot(), s.files...) {
+	if !m.admits(c, s.files...) {
 		return nil
 	}
 
@@ -137,17 +137,6 @@ func (m *machine) addUnit(u *unit, s service, program string, settings host.Sett
 	c.checkUnit(u)
 	m.found = append(m.found, c)
 	return c
-}
-
-func platformOfUnit(s service) platform.Name {
-	switch found := platform.Infer(append(slices.Clone(s.files), s.environment.value("ETCD_CERT_FILE"))...); found {
-	case platform.Debian, platform.Kubespray:
-		return found
-	}
-	if strings.HasPrefix(s.environment.value("ETCD_DATA_DIR"), "/var/lib/etcd/default") {
-		return platform.Debian
-	}
-	return platform.Systemd
 }
 
 // findUser sets the user of a unit, unless systemd makes one up or a directory service may have it.

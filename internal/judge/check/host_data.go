@@ -33,6 +33,9 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 	}
 
 	switch {
+	case d.OnHost == "" && d.Refused != nil:
+		in.addWithheld(unlessPrepared, "use", setting, d.Path)
+		return
 	case d.Name == "", d.OnHost == "" && d.Unchecked != "":
 		return
 	case d.OnHost == "":

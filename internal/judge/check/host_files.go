@@ -53,6 +53,8 @@ func (in *inspection) checkFiles() {
 	switch {
 	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
 		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", log.Name, setting)
+	case log.OnHost == "" && log.Refused != nil && !in.Prepared:
+		in.addWithheld(stopsStart, "write", setting, log.Path)
 	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
 		in.add(LoggingInvalid, stopsStart, do("Create that directory, for the user of etcd."), "the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
@@ -123,6 +125,8 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 // checkFile returns false unless etcd can read a file, and we could.
 func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file host.File) bool {
 	switch {
+	case file.OnHost == "" && file.Refused != nil:
+		in.addWithheld(does, "read", setting, file.Path)
 	case file.Unchecked != "", file.Name == "":
 	case file.OnHost == "":
 		in.add(PathNotMounted, does, nil, "%s, its %v, is in none of the volumes of its pod", file.Name, setting)
@@ -136,6 +140,14 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 		return true
 	}
 	return false
+}
+
+// addWithheld is for a path that etcd may not use, and that a user other than root may have chosen. A command that
+// grants the permission could give that user any file.
+func (in *inspection) addWithheld(does effect, verb string, setting host.Setting, p host.Path) {
+	mend := do("Root is not the only user who can choose that path, so first check that it is meant for etcd. " +
+		"If it is, give it to the user " + p.Refused.User.Name + ". Otherwise, correct the path.")
+	in.add(FileAccessDenied, does, mend, "it may not %s %s, its %v: %s", verb, p.Name, setting, refused(p.Refused))
 }
 
 func refused(r *host.Refusal) string {

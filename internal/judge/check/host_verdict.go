@@ -208,7 +208,7 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 
 		return &Finding{
 			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
-			Text: fmt.Sprintf("Member %s runs, but no certificate on this host is valid for a client and signed by %s.", in.label(), authority),
+			Text: fmt.Sprintf("Member %s runs, but no certificate that may be used for it is valid for a client and signed by %s.", in.label(), authority),
 		}
 	}
 	return nil

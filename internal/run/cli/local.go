@@ -33,7 +33,12 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 
 	clusters := host.Reach(hosts, file.Clusters()[0])
 	for i, h := range hosts {
-		switch m := h.Members[0]; {
+		m := h.Members[0]
+		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Its files are open only in this process, and it needs none.
+			clusters[i].TLS = file.Clusters()[0].TLS
+		}
+
+		switch {
 		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
 			return nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
 		case m.Connection.Endpoint == "" && m.Voters().Or(0) < 2:

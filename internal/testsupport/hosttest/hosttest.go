@@ -39,8 +39,8 @@ mount -t overlay overlay -o lowerdir=/usr/bin,upperdir=/run/bin,workdir=/run/bin
 for dir in /lib/systemd/system /etc/systemd/system /etc/kubernetes; do [ ! -d $dir ] || mount -t tmpfs -o mode=755 none $dir; done
 
 echo nameserver 127.0.0.1 >/etc/resolv.conf
-printf 'root:x:0:0::/root:/bin/sh\netcd:x:990:990::/:/bin/sh\nbob:x:991:991::/:/bin/sh\n' >/etc/passwd
-printf 'root:x:0:\netcd:x:990:\nbob:x:991:\n' >/etc/group
+printf 'root:x:0:0::/root:/bin/sh\netcd:x:990:990::/:/bin/sh\nkube:x:991:991::/:/bin/sh\nbob:x:1001:1001::/:/bin/sh\n' >/etc/passwd
+printf 'root:x:0:\netcd:x:990:\nkube:x:991:\nbob:x:1001:\n' >/etc/group
 echo 'passwd: files' >/etc/nsswitch.conf
 hostname node-a
 ip link set lo up

@@ -17,23 +17,8 @@ import (
 // oneOfThree returns a member that serves, and whose two peers run as the program "elsewhere".
 func oneOfThree(t *testing.T, l layout) *member {
 	m := usual(t, l)
-	initial := "node-a=https://" + Address + ":2380,b=https://" + Address + ":3380,c=https://" + Address + ":4380"
-	m.set("initial-cluster", initial)
-	m.set("heartbeat-interval", "")
-	m.set("election-timeout", "")
+	m.startPeers(false)
 	m.write()
-
-	// Under another name, they are not found, as if they ran on other hosts.
-	m.Run("ln -s /usr/local/sbin/etcd /run/elsewhere")
-	for name, port := range map[string]string{"b": "33", "c": "43"} {
-		flags := fmt.Sprintf("--name=%s --data-dir=/run/%[1]s --initial-cluster=%s --client-cert-auth --peer-client-cert-auth", name, initial)
-		for _, s := range m.settings {
-			if strings.HasSuffix(s.name, "-file") || strings.HasSuffix(s.name, "-urls") && s.name != "listen-metrics-urls" {
-				flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
-			}
-		}
-		m.background("/run/elsewhere "+flags, port+"80")
-	}
 	m.comesUp()
 	return m
 }

@@ -1,6 +1,7 @@
 package hosttest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -128,6 +129,93 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 		m.Run(undo)
 	}
 	m.expect(diagnose, 4, "Found node-a", "none of etcd", "!chown")
+}
+
+// TestAnAuthorBorrowsNothingFromRoot lets a system user who can write the settings name what only root may use.
+func TestAnAuthorBorrowsNothingFromRoot(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	for author, c := range map[string]struct {
+		layout layout
+		file   string
+	}{"etcd": {variables, "/etc/etcd.env"}, "kube": {staticPod, manifest}} {
+		t.Run(author, func(t *testing.T) {
+			t.Parallel()
+			m := usual(t, c.layout)
+			m.comesUp()
+			m.stop()
+
+			// The pod mounts this directory, too.
+			const private = pki + "private"
+			m.Run("chown -R " + author + " " + pki + " " + dataDir + " " + c.file + "; mkdir -m 700 " + private +
+				"; cp -r " + dataDir + " " + private + "/data; cp /run/private/pki/* " + private + "; rm -f " + Journal + " " + podLogs + "/*")
+			m.Write(private+"/secret.yml", "name: the-secret\n")
+			m.Write(private+"/secret.log", `{"level":"fatal","ts":"2026-01-01T00:00:00Z","msg":"the-secret"}`+"\n")
+			m.Run("rm " + pki + "healthcheck-client.*")
+
+			good := slices.Clone(m.settings)
+			for _, named := range [][]setting{
+				{{"config-file", private + "/secret.yml"}},
+				{{"log-outputs", private + "/secret.log"}},
+				{{"data-dir", private + "/data"}},
+				{{"wal-dir", private + "/data/member/wal"}},
+				{{"cert-file", private + "/server.crt"}, {"key-file", private + "/server.key"}},
+			} {
+				m.settings = slices.Clone(good)
+				for _, s := range named {
+					m.set(s.name, s.value)
+				}
+				m.write()
+				m.expectNothingOf(private, "the user "+author+" can choose this path")
+			}
+		})
+	}
+}
+
+// expectNothingOf requires that diagnose reads no file in a directory, and prints no command for one.
+func (m *member) expectNothingOf(dir string, texts ...string) {
+	m.t.Helper()
+	m.Run("echo read >" + dir + "/control; find " + dir + " -type f -exec touch -a -d 2001-01-01 {} +; cat " + dir + "/control")
+	m.expect(diagnose, 4, append(texts, "!the-secret", "!chown", "!chmod", "!setfacl", "!mv ")...)
+
+	// The file that we have read ourselves shows that the times of access are kept.
+	if read := m.Run("find " + dir + " -type f -atime -1"); read != dir+"/control\n" {
+		m.t.Errorf("these files of root were read:\n%s", read)
+	}
+}
+
+// The user of a member owns its directories, even if root has written all of its settings.
+func TestALinkBorrowsNothingFromRoot(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, configFile)
+	m.comesUp()
+	m.stop()
+	m.Write("/run/private/secret.yml", "name: the-secret\n")
+	m.Run("rm " + Journal + "; cp -r " + dataDir + "/member /run/private/member")
+
+	for file, target := range map[string]string{dataDir + "/member": "member", pki + "server.key": "pki/server.key", "/etc/etcd.yml": "secret.yml"} {
+		m.Run("mv " + file + " /run/aside; ln -s /run/private/" + target + " " + file + "; chown -h etcd " + file)
+		m.expectNothingOf("/run/private", "the user etcd can choose this path")
+		m.Run("rm " + file + "; mv /run/aside " + file)
+	}
+}
+
+func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.set("quota-backend-byte", "1")
+	m.write()
+	for _, owned := range []string{"/etc/kubernetes /etc/kubernetes/manifests", manifest} {
+		m.expect("chown kube "+owned+"; ETCDCTL_USER=root:the-secret "+diagnose, 4, "has no flag --quota-backend-byte", "!not believed")
+	}
+
+	// It can now choose where a login would go.
+	m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 4, "Your login and certificates were not used")
+
+	// No installer has given it anything in a directory that all can write.
+	m.expect("mount -t tmpfs none /tmp; mv "+manifest+" /tmp; "+diagnose, 4, "is not believed", "!Found")
 }
 
 func TestItOnlyReads(t *testing.T) {
