@@ -72,11 +72,12 @@ const (
 // oursFirst returns the steps for a certificate that does not fit. If it is we who reject it, other clients may well
 // accept it, and the change to etcd comes second.
 func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
+	second := "Only if other clients fail, too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(_ *Situation, f Finding) []display.Step {
 		if !f.forClients {
 			return do(ofEtcd, commands...)
 		}
-		return []display.Step{display.Do(ours), display.Do("Only if other clients fail, too: "+ofEtcd, commands...)}
+		return []display.Step{display.Do(ours), display.Do(second, commands...)}
 	}
 }
 
@@ -304,8 +305,8 @@ func mendHandshakes(s *Situation) (steps []display.Step) {
 		case r == cluster.ReasonTLSNameMismatch:
 			steps = append(steps, display.Do(expectItsName+" This shows what it has:", showCertificate(f.Endpoint)))
 		case r == cluster.ReasonTLS:
-			steps = append(steps, display.Do(r.Help()+" Check whether the endpoint must begin with http or https, "+
-				"and the certificate that the member presents:", showCertificate(f.Endpoint)))
+			steps = append(steps, display.Do("Try "+otherScheme(f.Endpoint)+" in --endpoints, in case only one side uses TLS. "+
+				"Otherwise, check the certificate that the member presents:", showCertificate(f.Endpoint)))
 		case r != cluster.ReasonTLSClientCertRejected:
 			steps = append(steps, display.Do(r.Help()+" Check the clock of this host, and the certificate that the member presents:", showCertificate(f.Endpoint)))
 		case own == "":
@@ -318,6 +319,15 @@ func mendHandshakes(s *Situation) (steps []display.Step) {
 		}
 	}
 	return steps
+}
+
+// otherScheme returns the endpoint with TLS if it has none, and the other way round.
+func otherScheme(endpoint string) string {
+	scheme, rest, _ := strings.Cut(cluster.SafeEndpoint(endpoint), "://")
+	if plain, encrypted := strings.CutSuffix(scheme, "s"); encrypted {
+		return plain + "://" + rest
+	}
+	return scheme + "s://" + rest
 }
 
 // showCertificate returns a command that prints the certificate of the server at that endpoint.

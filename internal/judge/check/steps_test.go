@@ -49,6 +49,7 @@ func TestPlan(t *testing.T) {
 		"an unknown CA":             {Of(Well, Well, Fails(cluster.ReasonTLSUnknownCA)), []string{"Set --cacert"}, ""},
 		"another name":              {Of(Fails(cluster.ReasonTLSNameMismatch)), []string{"--tls-server-name", "openssl s_client"}, "Issue"},
 		"a name that is not known":  {Of(Fails(cluster.ReasonDNS)), []string{"Correct it in --endpoints"}, ""},
+		"another scheme":            {Of(Fails(cluster.ReasonTLS)), []string{"Try https://m1:2379 in --endpoints"}, ""},
 		"no login":                  {Of(Fails(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
 		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the port of the endpoint"}, "sudo"},
 		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the port", "sudo etcd-monitor diagnose"}, ""},
@@ -57,14 +58,14 @@ func TestPlan(t *testing.T) {
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
 			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
-			[]string{"--tls-server-name", "Issue a new one"}, "",
+			[]string{"--tls-server-name", "issue a new one"}, "",
 		},
 		"a certificate of another CA": {
 			Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(cluster.Certificate{Kind: "server", Foreign: true}),
 			[]string{"Set --cacert", "new certificates"}, "",
 		},
 		"a name that we do not expect of it": {
-			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "Issue a new one",
+			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new one",
 		},
 		"a peer's certificate for another name": {
 			Three().Presents(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new one"}, "--tls-server-name",
