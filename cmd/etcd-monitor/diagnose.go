@@ -84,6 +84,8 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return err
 	}
 
+	watched := time.Now()
+
 	// The members' metrics are read three times, the last time well before the end.
 	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
@@ -92,7 +94,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	defer monitor.Stop()
 	monitor.AwaitTurns(ctx)
 
-	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logged: logged, hosts: hosts})
+	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logged: logged, watched: watched, hosts: hosts})
 	if err != nil {
 		return err
 	}
@@ -248,6 +250,7 @@ type reporter struct {
 	monitor  *fleet.Fleet
 	settings *settings
 	logged   check.Logs
+	watched  time.Time          // when our requests began
 	hosts    map[string]*onHost // by cluster; nil if the host was not looked at
 	failures map[string]string  // of comparisons of the data, by cluster; nil if there was none
 }
@@ -269,7 +272,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 		if h := r.hosts[name]; h != nil {
 			h.Claim(&v.Verdict)
 			in.Config.Site = h.siteOr(in.Config.Site)
-			h.searchFurther(ctx, &v.Verdict, r.logged)
+			h.searchFurther(ctx, &v, r.watched, r.logged)
 			in.Host, in.Logs = h.Host, h.logs
 			if h.found {
 				in.Ctl = in.Config.Ctl()

@@ -14,42 +14,70 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
+	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
-// searchFurther reads the logs of the members that do not serve, unless the user has named logs. If one does not
-// run, and neither its files nor a log show why, it searches all of its data.
-func (h *onHost) searchFurther(ctx context.Context, v *cluster.Verdict, named check.Logs) {
-	if len(named.Members) > 0 {
+// searchFurther reads the logs of the members, unless the user has named logs. If one does not run, and neither
+// its files nor a log show why, it searches all of its data. watched is when our requests began.
+func (h *onHost) searchFurther(ctx context.Context, view *fleet.View, watched time.Time, named check.Logs) {
+	v, own := &view.Verdict, len(named.Members) == 0
+	if !own {
 		h.logs = named
 	}
 
 	for i, m := range h.Members {
-		live := memberLabelled(v, m.Name())
-		alone := live != nil && cluster.IsTrue(live.Confirmed) && len(v.List) == 1
-		if alone && m.MayRunForced() && len(named.Members) == 0 {
-			h.addForcedStarts(ctx, m)
-		}
-		if live != nil && (cluster.IsTrue(live.Confirmed) || live.Learner && cluster.IsTrue(live.Up)) || slices.Contains(h.read, m) {
+		if slices.Contains(h.read, m) {
 			continue
 		}
 
-		m = local.Again(ctx, h.Host, m) // It may have been in one of its short lives between two crashes.
+		live := memberLabelled(v, m.Name())
+		serves := live != nil && (cluster.IsTrue(live.Confirmed) || (live.Learner && cluster.IsTrue(live.Up)))
+		if !serves {
+			m = local.Again(ctx, h.Host, m) // It may have been in one of its short lives between two crashes.
+		}
 		h.Members[i], h.read = m, append(h.read, m)
-		if len(named.Members) == 0 {
-			h.addLogOf(ctx, m)
+		if len(v.List) == 0 {
+			local.ReadMemberList(ctx, m)
 		}
 
-		if m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
+		if own && serves && len(v.List) == 1 && m.MayRunForced() {
+			h.addForcedStarts(ctx, m)
+		}
+		if own {
+			h.addLogOf(ctx, m, h.processOf(m, view, watched, serves))
+		}
+
+		if !serves && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
 			if err := local.Scan(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}
 		}
 	}
+	h.addContainers(ctx, v, own)
 }
 
-// addLogOf adds what a member has logged since its last start.
-func (h *onHost) addLogOf(ctx context.Context, m *host.Member) {
-	report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, m)
+// processOf returns what we have seen of a member beside its log; nil if it does not run.
+func (h *onHost) processOf(m *host.Member, view *fleet.View, watched time.Time, serves bool) *logs.Process {
+	if !serves && !local.Runs(m) {
+		return nil
+	}
+
+	p := &logs.Process{Name: m.Name(), Watched: watched, Serves: serves, Healthy: view.Health.State == cluster.Healthy, OnHost: h.Has}
+	p.RejectsUs = slices.ContainsFunc(view.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason.TLS() })
+	if m.Process != nil { // It may be hidden from us.
+		p.Started = m.Process.Started
+	}
+	return p
+}
+
+// addLogOf adds what a member has logged lately, or since its last start if it does not run.
+func (h *onHost) addLogOf(ctx context.Context, m *host.Member, running *logs.Process) {
+	analysis, amount := logs.New(time.Now()), local.LastStart
+	if running != nil {
+		analysis.Process, amount = running, local.LastMinutes
+	}
+
+	report, err := logOf(ctx, analysis, amount, m)
 	if err != nil {
 		h.Notes = append(h.Notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
 	}
@@ -57,7 +85,31 @@ func (h *onHost) addLogOf(ctx context.Context, m *host.Member) {
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 }
 
-// addForcedStarts adds whether a member that serves has removed the others. The rest of its log bears on no fault.
+// addContainers picks the containers that stand for a missing member: by their logs, or because nothing else can be meant.
+func (h *onHost) addContainers(ctx context.Context, v *cluster.Verdict, withLogs bool) {
+	nothingElse := !v.Up && !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil || m.Wanted })
+	h.Containers = slices.Clone(h.Containers)
+	for i, c := range h.Containers {
+		if c.Member != "" {
+			continue
+		}
+
+		report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, &host.Member{Log: c.Log})
+		member := report.Evidence.MemberThatIsDown(v)
+		if member == "" && nothingElse {
+			member = c.Name
+		}
+		h.Containers[i].Member = member
+
+		if member != "" && err != nil {
+			h.Notes = append(h.Notes, fmt.Sprintf("The log of the container %s was not read: %v.", c.Name, err))
+		} else if member != "" && withLogs {
+			h.logs = h.logs.WithOwn(report.Evidence, member)
+		}
+	}
+}
+
+// addForcedStarts adds whether a member that serves has removed the others. That may be far back in its log.
 func (h *onHost) addForcedStarts(ctx context.Context, m *host.Member) {
 	amount := local.LastStart
 	if m.Forced != nil {

@@ -21,6 +21,8 @@ type Host struct {
 	Members []*Member
 	// Others are members of other clusters than the one that is judged. See [Host.Clusters].
 	Others []*Member
+	// Containers are those of etcd that keep restarting or have just ended, and that no definition describes.
+	Containers []Container
 
 	// NoEtcd is a sentence on a platform that is installed here, and keeps its data elsewhere.
 	NoEtcd string
@@ -35,6 +37,16 @@ type Host struct {
 	Listeners  []Listener
 	// DefaultSilent says that no etcd is at the default endpoint, with or without TLS. Whoever chooses a cluster sets it.
 	DefaultSilent bool
+}
+
+// Container is a container of etcd without a process. Only its log says more about it.
+type Container struct {
+	Name    string
+	State   string // follows the name in a sentence
+	Log     Log
+	ShowLog string // a command
+	// Member is the label of the missing member that it stands for; "" if it bears on nothing. Whoever reads its log sets it.
+	Member string
 }
 
 // Listener is a TCP socket that listens in the network of the host.
@@ -167,7 +179,7 @@ type Data struct {
 	HasLog           bool // a write-ahead log, so that etcd ignores its --initial- flags
 	LockedBy         int  // a process other than the member
 
-	Stored cluster.Opt[Stored] // only read while the member does not run
+	Stored cluster.Opt[Stored] // of a member that runs, at most the IDs and the members
 	// Elsewhere are other directories with data of this member, if it does not run.
 	Elsewhere []string
 }

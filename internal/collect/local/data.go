@@ -130,6 +130,22 @@ func Scan(ctx context.Context, m *host.Member) error {
 	return nil
 }
 
+// ReadMemberList takes the member list from the data of a member that runs and does not answer. Without a quorum it
+// writes next to nothing. If it does write meanwhile, or anything else fails, the list stays unknown.
+func ReadMemberList(ctx context.Context, m *host.Member) {
+	sameData := m.Process != nil && m.Settings.Value("data-dir") == m.Process.Settings.Value("data-dir")
+	if !sameData || !m.Data.HasLog || !m.Data.Disk.OK { // The disk is only known of data that may be looked at.
+		return
+	}
+
+	copied := m.Data
+	read, err := within(ctx, lookLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
+	if err == nil {
+		s := read.Stored.V
+		m.Data.Stored = cluster.Known(host.Stored{ID: s.ID, ClusterID: s.ClusterID, Members: s.Members})
+	}
+}
+
 // lockedBy returns the process that has locked a file; 0 if none has. Trying the lock would take it.
 func lockedBy(file string) int {
 	info, err := os.Stat(file)

@@ -25,6 +25,8 @@ type Amount struct {
 var (
 	// LastStart has several failed starts, with their stack traces, and is read in a tenth of a second.
 	LastStart = Amount{lines: 1000, bytes: 1 << 20}
+	// LastMinutes is for a member that runs. Peers that fail can fill it in a minute, and it is read in a second.
+	LastMinutes = Amount{lines: 10_000, bytes: 4 << 20}
 	// Recent has hours of a member in trouble.
 	Recent = Amount{lines: 100_000, bytes: 64 << 20}
 )
@@ -51,7 +53,7 @@ var dockerID = regexp.MustCompile(`docker[-/]([0-9a-f]{64})`)
 // findContainerLog finds the log that Docker keeps. Users can name their control groups, so only root's count.
 func (c *candidate) findContainerLog() {
 	if id := dockerID.FindStringSubmatch(c.process.text("cgroup")); id != nil && !c.Foreign {
-		c.Log.Files = glob("/var/lib/docker/containers/" + id[1] + "/*-json.log")
+		c.Log.Files = glob(dockerContainers() + "/" + id[1] + "/*-json.log")
 	}
 }
 

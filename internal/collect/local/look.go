@@ -105,6 +105,7 @@ func survey() *machine {
 	}
 	m.findProcesses()
 	m.findParkedManifest()
+	m.findEndedContainers()
 
 	// The first keeps the configured name of the cluster, so it should be the one at the usual port.
 	rank := func(c *candidate) string {
@@ -198,9 +199,14 @@ func exists(path string) bool {
 	return err == nil
 }
 
+// Runs reports whether the process of a member is still there.
+func Runs(m *host.Member) bool {
+	return m.Process != nil && (&process{pid: m.Process.PID}).text("cmdline") != ""
+}
+
 // Again returns a member as it is now, if its process has ended since the look. The host gets its sockets anew.
 func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
-	if m.Process == nil || m.Definition == "" || (&process{pid: m.Process.PID}).text("cmdline") != "" {
+	if m.Process == nil || m.Definition == "" || Runs(m) {
 		return m
 	}
 

@@ -28,6 +28,7 @@ const rejectedCertificates = "tasks#members-reject-certificates"
 // whenRejected is what follows if connections fail in their handshake.
 var whenRejected = []ID{
 	Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
+	MemberWaitsForPeers,
 }
 
 var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{

@@ -8,6 +8,7 @@ const Disturbances Subject = "Trouble in the log of a running member"
 // The entries on disturbances.
 const (
 	PeerDown                 ID = "peer_down"
+	PeerSchemeDiffers        ID = "peer_scheme_differs"
 	ClockDrift               ID = "clock_drift"
 	AuthRevisionOld          ID = "auth_revision_old"
 	FileDescriptorsExhausted ID = "file_descriptors_exhausted"
@@ -25,6 +26,12 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 			}
 			return s.readLog("On the host of that member, read its log:")
 		},
+	},
+	{
+		ID: PeerSchemeDiffers, Meaning: "A member and its peer do not connect, because only one of them uses TLS.", Needs: inLog,
+		Runbook: "tasks#turn-on-tls", Explains: whenRejected,
+		Steps: fixed("Members connect to the peer URLs in the member list, which new settings do not change. " +
+			"Let each member listen with the scheme that the list has for it (--listen-peer-urls), and then change one at a time."),
 	},
 	{
 		ID: ClockDrift, Meaning: "The clocks of two members differ by more than a second, or a probe between them took that long.", Needs: inLog,
@@ -49,7 +56,12 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: CertificateRejected, Meaning: "Connections of a member fail because a certificate is missing or rejected.", Needs: inLog,
 		Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("The side that rejects it logs the reason, so give explain that log too. Or compare the certificates of all members:", askMembers),
+		Steps: func(*Situation, Finding) []display.Step {
+			return []display.Step{
+				display.Do("The side that rejects it logs the reason, so give explain that log too."),
+				display.Do("Or compare the certificates of all members:", askMembers),
+			}
+		},
 	},
 	{
 		ID: ErrorSurvived, Meaning: "A member ran on after an error that can stop etcd.", Needs: inLog, Runbook: "EtcdMemberDown",

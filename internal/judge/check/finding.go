@@ -46,6 +46,8 @@ type Finding struct {
 	learner    bool // its member has no vote
 	byOutage   bool // the members that are down account for it
 
+	harms bool // its member works, and may not after the next restart or connection
+
 	presenter  string // the member that presents the certificate, if that is known
 	forClients bool   // it does so at a client URL, which other members do not use
 
@@ -69,6 +71,19 @@ func (f Finding) showsWhyItStopped() bool {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
 	}
 	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+}
+
+// hurtsClients reports whether clients suffer from it, now or after the next restart, although it does not decide the health.
+func (f Finding) hurtsClients() bool {
+	switch subject := f.ID.Check().Subject; {
+	case f.over(), f.decidesHealth(), f.Severity == cluster.Info, f.Severity == cluster.SeverityUnknown, subject == Versions:
+		return false
+	case f.Source == Host:
+		return f.harms || f.Severity == cluster.Critical || f.ID == RootCertificateSet
+	case f.Source == Log:
+		return f.Severity == cluster.Critical || f.Detail == OfClients || subject == Certificates || f.ID == ErrorSurvived
+	}
+	return false
 }
 
 // canReach reports whether the finding can have an effect on that member, or on the cluster for "".

@@ -65,6 +65,16 @@ func (h Health) Summary() string {
 	return reasons[0].Text
 }
 
+// Caution returns what hurts clients now or at the next restart, although the state of the cluster does not show it;
+// "" if nothing does, or if the cluster is unhealthy anyway.
+func (h Health) Caution() string {
+	i := slices.IndexFunc(h.Findings, Finding.hurtsClients)
+	if i < 0 || h.State == cluster.Unhealthy {
+		return ""
+	}
+	return h.Findings[i].Text
+}
+
 // stateOf returns the state that follows from the worst of the chosen reasons.
 func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState {
 	worst := cluster.Info

@@ -16,6 +16,7 @@ const ThisHost Subject = "The host of a member"
 // The entries on the host.
 const (
 	MemberStopped         ID = "member_stopped"
+	ContainerEnds         ID = "container_ends"
 	NoEtcdHere            ID = "no_etcd_here"
 	HostDenied            ID = "host_denied"
 	NoAcceptedCertificate ID = "no_accepted_certificate"
@@ -44,6 +45,10 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: MemberStopped, Meaning: "A member of this host does not run.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
 		Runbook: "EtcdMemberDown", Explains: whenNotRunning, Steps: startAgain,
+	},
+	{
+		ID: ContainerEnds, Meaning: "A container of etcd on this host keeps restarting, or has just ended.", Needs: onHostOnly, Traits: Cause,
+		Runbook: "EtcdMemberRestarting", Explains: whenNotRunning, Steps: fixed("Read the end of its log."),
 	},
 	{
 		ID: NoEtcdHere, Meaning: "The distribution of Kubernetes on this host keeps its data elsewhere than in etcd.", Needs: onHostOnly,
@@ -103,7 +108,8 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: PeerURLChanged, Meaning: "The peer URL in the settings of a member is not the one in the member list.", Needs: onHostOnly,
-		Runbook: newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
+		Explains: slices.Concat(whenRejected, []ID{PeerSchemeDiffers, PeerPortClosed, CauseUnknown}),
+		Runbook:  newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
 	},
 	{
 		ID: DataOnWrongDisk, Meaning: "The data of a member is in memory, or on a network file system.", Needs: onHostOnly,
@@ -149,12 +155,15 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	}
 
 	return []display.Step{site.Do("Nothing on this host shows why. Unless it was stopped on purpose, start it, and run this command again:",
-		func(site platform.Site) []string { return slices.Concat(site.Resume(), site.Status()) })}
+		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
 }
 
 func startThePeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
 		return do("Its peers have another cluster ID, so it may have started without its data. " + checkPaths)
+	}
+	if f.ExplainedBy != "" { // Peers that fail in a handshake run.
+		return nil
 	}
 
 	dir := "DIR"
@@ -163,8 +172,9 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 	}
 
 	return []display.Step{
-		s.lookAtMember("Start the other members, also one that was added and has never run: none can be removed without a quorum. On their hosts:"),
-		display.Do("If they cannot be started, this prints how to go on without them. It changes nothing:", s.ctl("repair quorum --data-dir="+dir)),
+		s.lookAtMember("See whether the other members run. Start any that does not, also one that was added and has never run: none can be " +
+			"removed without a quorum. If they run, check the network to their peer URLs. On their hosts:"),
+		display.Do("If they are lost for good, this prints how to go on without them. It changes nothing:", s.ctl("repair quorum --data-dir="+dir)),
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -60,11 +59,7 @@ func (in *inspection) checkProxy() {
 // checkStoredCluster returns false if the member is alone, although it was told to begin with others. A package
 // that starts etcd before it is configured leaves such data.
 func (in *inspection) checkStoredCluster() bool {
-	members := in.Data.Stored.Or(host.Stored{}).Members
-	if in.live != nil {
-		members = in.list
-	}
-
+	_, members := in.memberList()
 	others, _ := in.initialPeers()
 	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
@@ -130,6 +125,9 @@ func (in *inspection) checkAdvertised() {
 			_, held := in.here.Holder(socket)
 			if ok && in.here.Has(socket.Addr()) && (!held || in.Wants(socket)) && !slices.ContainsFunc(in.Settings.URLs(listen.Name), serves) {
 				does := map[effect]effect{stopsPeers: stopsPeers, stopsClient: stopsNothing}[s.effect]
+				if in.hasMoved() { // Peers use the URL in the member list.
+					does = stopsNothing
+				}
 				in.add(AdvertisedNotServed, does, in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+","),
 					"%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
 				break
@@ -205,24 +203,4 @@ func (in *inspection) checkInitialCluster() {
 	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.Texts(its), host.Texts(advertised)):
 		wrong("%v has %s for it, but %v is %s", list, strings.Join(host.Texts(its), ","), own, own.Quoted())
 	}
-}
-
-// checkStoredPeerURLs compares with the member list, or with the copy of it in the data of a member that does not run.
-func (in *inspection) checkStoredPeerURLs() {
-	own, set := in.Settings.Lookup("initial-advertise-peer-urls")
-	stored := in.Data.Stored.Or(host.Stored{})
-	listed := cluster.Listed(stored.Members, stored.ID)
-	if in.live != nil {
-		listed = cluster.Listed(in.list, in.live.ID)
-	}
-
-	advertised := host.Texts(in.Settings.URLs(own.Name))
-	if !set || own.Value.Unknown() || len(listed.PeerURLs) == 0 || slices.Equal(slices.Sorted(slices.Values(listed.PeerURLs)), advertised) {
-		return
-	}
-	in.add(PeerURLChanged, stopsNothing,
-		do("etcd reads that flag only at its first start. If it was changed by mistake, put it back. "+
-			"If the member has moved, update the list while the cluster has a quorum:",
-			"etcd-monitor ctl --local member update "+listed.ID.String()+" --peer-urls="+display.ShellQuote(strings.Join(advertised, ","))),
-		"%v is %s, but the member list has %s", own, own.Quoted(), cluster.SafeEndpoint(strings.Join(listed.PeerURLs, ",")))
 }

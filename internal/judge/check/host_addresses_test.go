@@ -99,10 +99,45 @@ var addressCases = hostCases{
 			given: all(flags("--initial-advertise-peer-urls="+peerURL+",https://m1:2380"), storedPeerURLs("https://m1:2380", peerURL)),
 		},
 		{name: "not set", given: without("initial-advertise-peer-urls")},
+		{
+			name: "not set, and it listens elsewhere", given: all(without("initial-advertise-peer-urls"), flags("--listen-peer-urls=https://192.0.2.1:2390")),
+			finds: warning, says: "the member list has " + peerURL,
+		},
+		{
+			name: "another scheme, and it waits", given: all(movedTo("http://192.0.2.1:2380"), waiting),
+			finds: critical, says: "cannot talk to its peers: the member list has " + peerURL,
+		},
+		{
+			name: "another port, and it serves", given: all(movedTo("https://192.0.2.1:2390"), waiting, answers(Well, Well, Well)),
+			finds: warning, says: "may lose its peers",
+		},
+		{
+			name: "an address that the host has lost", given: all(waiting, storedPeerURLs("https://192.0.2.9:2380")),
+			finds: critical, says: "the member list has https://192.0.2.9:2380",
+		},
+		{
+			name: "a name that may be its address", given: all(waiting, storedPeerURLs("https://m1:2380")),
+			finds: warning, says: "reads that flag only", also: "critical member_waits_for_peers",
+		},
+		{
+			name: "only the flag has changed", given: all(flags("--initial-advertise-peer-urls=https://192.0.2.1:2390"), running),
+			finds: warning, also: "warning advertised_not_served",
+		},
+		{name: "behind another host", given: all(without("initial-advertise-peer-urls"), storedPeerURLs("https://192.0.2.9:2380"))},
 	},
 }
 
 const proxy = "HTTPS_PROXY=http://ann:" + secret + "@proxy.invalid"
+
+func movedTo(url string) hostChange {
+	return flags("--listen-peer-urls="+url, "--initial-advertise-peer-urls="+url)
+}
+
+// waiting starts the member, which answers no client, so that only its data has the member list.
+func waiting(s *scene) {
+	s.Process, s.stopped = &host.Process{PID: ownPID, Settings: s.Settings}, ""
+	silent(timeout)(s)
+}
 
 func metricsAt(address string) hostChange { return flags("--listen-metrics-urls=http://" + address) }
 

@@ -44,7 +44,7 @@ func chooseCluster(s *Situation, f Finding) []display.Step {
 	other := display.Do("If you mean another one, see whether its container or process has ended.")
 	if f.missed != nil {
 		other = f.missed.Site.Do("If "+f.missed.Name()+" is no longer needed, remove its unit or manifest. Otherwise, see why it does not run:",
-			func(site platform.Site) []string { return slices.Concat(site.Status(), site.Log()) })
+			func(site platform.Site) []string { return slices.Concat(s.status(site), site.Log()) })
 	}
 	return []display.Step{display.Do("If you mean the cluster in this report, name it:", command), other}
 }

@@ -20,6 +20,7 @@ const (
 	mayStop                   // so it is a cause only after those that are certain, and those in the log
 	stopsClient               // at once, because etcd reads certificates for each connection
 	stopsPeers                // likewise
+	stopsPeersAtRestart
 	stopsNothing
 )
 
@@ -96,10 +97,11 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	var blind *Finding
 	for _, m := range here.Members {
 		in := inspect(here, m, e)
-		certain, rest := in.findings(e)
+		size := in.clusterSize(voters)
+		certain, rest := in.findings(e, size)
 		certain, rest, logged = in.besideLog(certain, rest, logged)
 		if len(certain) == 0 {
-			rest = append(rest, in.waitsForPeers(e, logged, voters)...)
+			rest = append(rest, in.waitsForPeers(e, size)...)
 		}
 
 		first, last = append(first, certain...), slices.Concat(last, rest, in.leftovers())
@@ -131,6 +133,9 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	if blind != nil && e.unheard() {
 		h.Findings = []Finding{*blind}
 	}
+	if blind == nil {
+		last = append(last, endedContainers(here)...)
+	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
 	hintAtForcedStart(h.Findings, &e.Verdict)
 	return h.With(doubts(here, e, h.With().State)...)
@@ -148,6 +153,10 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 			logged[i].Figures = append(slices.Clip(l.Figures), "Its data is in "+in.Data.OnHost+".")
 		}
 
+		if l.Member == in.label() || l.Member == "" {
+			logged[i].Figures = slices.Concat(logged[i].Figures, in.peersIn(l))
+		}
+
 		// The log leaves no doubt about what was only possible.
 		confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
 		if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
@@ -159,23 +168,42 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 	return certain, rest, logged
 }
 
-// waitsForPeers returns a finding for a member that accepts connections and answers none. etcd opens its ports at its
-// start, but serves only when it has announced itself through raft.
-func (in *inspection) waitsForPeers(e *Evidence, logged []Finding, voters cluster.Opt[int]) []Finding {
+// clusterSize returns the number of members with which this one must talk, and itself. logged is what the logs have.
+func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
+	if in.live != nil {
+		return len(in.list)
+	}
 	others, _ := in.initialPeers()
-	size := voters.Or(len(others) + 1)
-	if in.Process == nil || in.Foreign || size < 2 || e.Verdict.Up || !allFailWith(e.Verdict.Failed, cluster.ReasonTimeout) {
+	return cmp.Or(in.Voters(), logged).Or(len(others) + 1)
+}
+
+// waits reports whether a member of several accepts connections and answers none. etcd opens its ports at its
+// start, but serves only when it has announced itself through raft.
+func (in *inspection) waits(e *Evidence, size int) bool {
+	return in.Process != nil && !in.Foreign && size > 1 && !e.Verdict.Up && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
+}
+
+func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
+	if !in.waits(e, size) {
 		return nil
 	}
 
 	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
 	f.Text = fmt.Sprintf("Member %s runs, but answers no client. Its cluster has %d voting members, so it probably waits for a quorum.", in.label(), size)
-	for _, l := range logged {
-		if l.ID.Check().Subject == ClientErrors && len(l.Figures) > 0 {
-			f.Figures = append(f.Figures, l.Figures[0])
+	return []Finding{f}
+}
+
+// endedContainers returns a finding for each container that stands for a member which is missing.
+func endedContainers(here *host.Host) (found []Finding) {
+	for _, c := range here.Containers {
+		if c.Member != "" {
+			found = append(found, Finding{
+				ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member, Text: "The container " + c.Name + " " + c.State + ".",
+				mend: do("Read the end of the container's log:", c.ShowLog),
+			})
 		}
 	}
-	return []Finding{f}
+	return found
 }
 
 // unheard reports whether no member has answered, be it only because it rejects our certificate.
@@ -222,7 +250,7 @@ func (in *inspection) label() string {
 }
 
 // findings returns the flaws that certainly keep the member from working now, and all else.
-func (in *inspection) findings(e *Evidence) (certain, rest []Finding) {
+func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
 	stopped, answers := !in.runs(), runs(in.live)
 	alone := len(in.list) == 1 || answers && (in.live.Learner || cluster.IsTrue(in.live.Confirmed))
 	for _, flaw := range in.flaws {
@@ -244,10 +272,14 @@ func (in *inspection) findings(e *Evidence) (certain, rest []Finding) {
 			}
 		case does == stopsClient && !answers && e.unheard():
 			f.Severity, verb = cluster.Critical, " cannot serve its clients:"
-		case does == stopsPeers && answers && !alone:
+		case does == stopsPeers && ((answers && !alone) || in.waits(e, size)):
 			f.Severity, verb = cluster.Critical, " cannot talk to its peers:"
 		case does == stopsStart, flaw.id.Has(Stops):
-			verb = " will not start the next time:"
+			verb, f.harms = " will not start the next time:", true
+		case does == stopsClient:
+			verb, f.harms = " may fail the next connection of a client:", true
+		case (does == stopsPeers || does == stopsPeersAtRestart) && size > 1 && flaw.id != PeersThroughProxy:
+			verb, f.harms = " may lose its peers at the next restart or reconnect:", true
 		}
 
 		f.Text += verb + " " + flaw.clause + "."

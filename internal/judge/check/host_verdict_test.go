@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -22,6 +23,10 @@ var verdictCases = hostCases{
 		{name: "for a reason", given: free(0), finds: critical, says: "Then start m1", also: "critical disk_full"},
 		{name: "it runs", given: running},
 		{name: "its process is hidden, and it answers", given: answersUnseen},
+	},
+	check.ContainerEnds: {
+		{name: "of a missing member", given: all(noMember, container("etcd-1")), finds: critical, says: "docker logs etcd-1"},
+		{name: "of another cluster", given: all(running, container(""))},
 	},
 	check.NoEtcdHere: {
 		{name: "SQLite", given: all(noMember, sqlite), finds: cluster.SeverityUnknown, says: "SQLite"},
@@ -78,6 +83,12 @@ func sqlite(s *scene)         { s.here.NoEtcd = "k3s keeps its data in SQLite." 
 func deniedManifest(s *scene) { s.here.Denied = []string{"/manifests/etcd.yaml"} }
 func deniedKey(s *scene)      { s.Connection.Denied = "/pki/client.key" }
 func noCertificate(s *scene)  { s.Connection.NoCertificate = true }
+
+func container(member string) hostChange {
+	return func(s *scene) {
+		s.here.Containers = []host.Container{{Name: "etcd-1", State: "keeps restarting", ShowLog: "docker logs etcd-1", Member: member}}
+	}
+}
 
 func othersGoOn(s *scene) {
 	ledBy2 := Reports(func(status *cluster.Status) { status.Leader = 2 })

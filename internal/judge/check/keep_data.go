@@ -31,9 +31,11 @@ func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation,
 			first = checkPaths + " Go on only if its data is lost. "
 		case MissingSnapshot, CorruptDatabase, CorruptWAL:
 			if m == nil {
-				return append(do("etcd can often replay its write-ahead log, and loses nothing, once you move a .snap file or a damaged database aside. "+
-					"Delete nothing. On the member's host, this checks the files and the settings, and prints that repair. Go on only if there is none:",
-					"sudo etcd-monitor diagnose"), steps...)
+				const replay = "etcd can often replay its write-ahead log, and loses nothing, once you move a .snap file or a damaged database aside. " +
+					"Delete nothing. "
+				return slices.Insert(steps, 0, s.diagnoseThere(
+					replay+"On the member's host, this checks the files and the settings, and prints that repair. Go on only if there is none:",
+					replay+"Its files were not found here. Try that on a copy of them, and go on only if it fails."))
 			}
 			if m.Site.WALDir != "" {
 				first = checkPaths + " Go on only if its data is lost. "

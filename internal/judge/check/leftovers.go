@@ -52,8 +52,8 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 	past := f.Severity == cluster.Info || f.over()
 	if past || s.onThisHost(f.Member) == nil {
-		steps = do("Remove --force-new-cluster from the settings of that member, or its next start does the same. "+
-			"On its host, this shows whether it is still set:", "sudo etcd-monitor diagnose")
+		const remove = "Remove --force-new-cluster from the settings of that member, or its next start does the same."
+		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether it is still set:", remove))
 	}
 	if past {
 		return steps

@@ -18,6 +18,7 @@ type Logs struct {
 	Voters   cluster.Opt[int] // the size of the cluster
 	Notes    []string         // on what could not be read
 	Paths    []string         // of the logs, and of the data that they name, which may show the platform
+	Repeated []string         // the errors with which they end, and that belong to no finding
 }
 
 // LoggedMember is the writer of a log.
@@ -42,9 +43,14 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 		}
 	}
 
+	repeated := slices.Clone(l.Repeated)
+	for _, figure := range own.Repeated {
+		repeated = append(repeated, name+": "+figure)
+	}
+
 	return Logs{
 		Findings: slices.Concat(l.Findings, findings), LastSeen: slices.Concat(l.LastSeen, own.LastSeen), Members: append(slices.Clip(l.Members), writer),
-		Voters: cmp.Or(l.Voters, own.Voters), Notes: l.Notes, Paths: l.Paths,
+		Voters: cmp.Or(l.Voters, own.Voters), Notes: slices.Concat(l.Notes, own.Notes), Paths: l.Paths, Repeated: repeated,
 	}
 }
 
@@ -53,6 +59,45 @@ func (l Logs) ShowWhyItStopped(member string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
 		return f.Member == member && f.showsWhyItStopped() && f.ID != Crashed && f.ID != Killed
 	})
+}
+
+// MemberThatIsDown returns the label of the member that has written the logs, unless it runs or is not in the list.
+func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
+	for _, w := range l.Members {
+		if m := l.live(v, w.Label); m != nil && !runs(m) {
+			return m.Label
+		}
+	}
+	return ""
+}
+
+// OfClients is the Detail of a finding of a log about connections that are known not to be between members.
+const OfClients = "clients"
+
+// FollowsProbes reports whether our own requests can make etcd log what the entry is about.
+func (id ID) FollowsProbes() bool {
+	return slices.Contains([]ID{
+		PortChecked, HandshakeEnded, NoClientCertificate, ClosedBeforeRequest, TLSOnOneSide, ConnectionClosed, StreamEnded,
+		ClientLoginFailed, ClientPermissionDenied, TokenExpired, AuthNotEnabled, ClientUsesLearner,
+		ClientCanceled, ClientDeadline, RequestCanceled, RequestTimedOut, NoLeader, LeaderChanged,
+	}, id)
+}
+
+// WithRepeated adds the repeated errors of the logs to the first finding that has no known cause, and is none itself.
+func (l Logs) WithRepeated(concluded []Finding) []Finding {
+	i := slices.IndexFunc(concluded, func(f Finding) bool {
+		symptom := f.ID.Has(Connection|Slowness) || slices.Contains([]ID{CauseUnknown, MemberWaitsForPeers, MemberStopped, ContainerEnds}, f.ID)
+		return symptom && !f.over() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
+	})
+	if i < 0 {
+		return concluded
+	}
+
+	concluded = slices.Clone(concluded)
+	for _, figure := range l.Repeated {
+		concluded[i].Figures = append(slices.Clip(concluded[i].Figures), "Repeated in the log: "+figure)
+	}
+	return concluded
 }
 
 var inLog = []Source{Log}
@@ -67,6 +112,9 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	for i, f := range l.Findings {
 		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
 			continue // The members report it themselves.
+		}
+		if f.Severity == cluster.Info && f.ID.FollowsProbes() && !v.Start.IsZero() {
+			continue
 		}
 
 		last := e.Now
@@ -213,10 +261,10 @@ func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
 		switch m := l.live(v, w.Label); {
 		case w.foreignTo(v):
 			note = "is of another cluster, with the ID " + w.ClusterID + ", so what it shows is only listed as past"
-		case m != nil && m.Label != w.Label:
-			note = "is that of member " + m.Label
-		case m != nil, w.onThisHost:
+		case w.onThisHost, m != nil && m.Label == w.Label:
 			continue
+		case m != nil:
+			note = "is that of member " + m.Label
 		case len(v.List) == 0:
 			note = "cannot be matched to a member, because none has returned the member list"
 		case w.ID == "" && w.Name == "":

@@ -46,7 +46,7 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdClusterIDMismatch",
-		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown},
+		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown, MemberWaitsForPeers},
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
 				" This prints the ClusterID of each endpoint:",

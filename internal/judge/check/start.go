@@ -43,7 +43,7 @@ const (
 // These follow if a member does not run.
 var (
 	whenNotRunning = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
-	whenStopped    = append([]ID{MemberStopped}, whenNotRunning...)
+	whenStopped    = append([]ID{MemberStopped, ContainerEnds}, whenNotRunning...)
 )
 
 // stopping completes entries that keep a member from running. By default, a log shows them.
@@ -124,7 +124,8 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 
 	{
 		ID: JoinPeersUnreachable, Meaning: "A new member gets the member list from none of its peers.", Runbook: "EtcdMemberUnstarted",
-		Steps: fixed("Check that the other members run, and that its host reaches their peer URLs as --initial-cluster has them. "+
+		Steps: fixed("Check that its host reaches the peer URLs as --initial-cluster has them: those members must run, "+
+			"and no firewall may block their peer port. "+
 			"If the whole cluster is new, set --initial-cluster-state=new. This lists the peer URLs:", showMembers),
 	},
 	{
@@ -174,7 +175,7 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return []display.Step{s.where().Do("On its host, see whether the kernel killed it for lack of memory, or what starts it after a timeout:",
 				func(site platform.Site) []string {
-					return append([]string{"journalctl -k --grep=oom"}, site.Status()...)
+					return append([]string{"journalctl -k --grep=oom"}, s.status(site)...)
 				})}
 		},
 	},

@@ -20,6 +20,8 @@ type Situation struct {
 
 	Logs Logs
 	Host *host.Host // nil unless this machine was looked at
+	// InDiagnose says that diagnose has just asked the members, so that no step may lead back to it.
+	InDiagnose bool
 
 	findings []Finding
 	site     platform.Site
@@ -39,7 +41,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 		if f.mend != nil {
 			f.Steps = append(f.Steps, f.mend...)
 		} else if c.Steps != nil {
-			f.Steps = append(f.Steps, c.Steps(&s, f)...)
+			f.Steps = append(f.Steps, s.withoutCircle(c.Steps(&s, f), c)...)
 		} else if name := RunbookName(c.Runbook); name != "" {
 			f.Steps = do("Follow the runbook:", showRunbook+name)
 		}
@@ -165,7 +167,7 @@ func (s *Situation) clues() []string {
 func (s *Situation) lookAtMember(text string, more ...string) display.Step {
 	return s.where().Do(text, func(site platform.Site) []string {
 		if !site.Known() {
-			return site.Status() // That reads the log and looks at the disk, too.
+			return s.status(site) // That reads the log and looks at the disk, too.
 		}
 		return slices.Concat(site.Status(), site.Log(), more)
 	})

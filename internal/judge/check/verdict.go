@@ -46,6 +46,8 @@ func explains(cause, effect *Finding) bool {
 		return false
 	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
 		return false // It is about the next start.
+	case cause.Source == Log && cause.Detail == OfClients:
+		return false
 	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
 		return false
 	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):

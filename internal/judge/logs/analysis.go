@@ -26,6 +26,8 @@ import (
 type Analysis struct {
 	// Site is what starts the members, for the steps. By default, the logs may show it.
 	Site platform.Site
+	// Process is the writer of the logs, if that runs on this host; otherwise nil.
+	Process *Process
 
 	now    time.Time
 	inputs []Input
@@ -42,6 +44,7 @@ type Analysis struct {
 	sequence int64 // the number of entries so far
 	sampled  bool  // etcd has probably left out lines
 	newTrace bool  // a trace has the form of etcd 3.7
+	inPast   bool  // the last entry is older than the Process, or than the recent past
 }
 
 // New returns an empty analysis. now supplies the year that syslog leaves out.
@@ -70,6 +73,9 @@ func (a *Analysis) Read(name string, r io.Reader) error {
 // add takes one line of etcd.
 func (a *Analysis) add(e *etcdlog.Entry) {
 	a.sequence++
+	if a.Process != nil {
+		a.followPresent(e)
+	}
 	if !e.Time.IsZero() {
 		a.from, a.to = earliest(a.from, e.Time), latest(a.to, e.Time)
 	}

@@ -30,6 +30,10 @@ func newFinding(id check.ID, kind string, severity cluster.Severity, from, to ti
 
 // findings returns all that the logs show, in the order of their harm.
 func (a *Analysis) findings() []Finding {
+	if a.Process != nil {
+		return a.presentFindings()
+	}
+
 	urgent, minor := a.reportProblems()
 	named, unknown := a.reportCauses()
 	forced, forcedEarlier := a.reportForcedStarts()
@@ -47,7 +51,7 @@ func explainedByStops(f Finding, urgent []Finding) bool {
 
 // evidence returns what other evidence can be combined with.
 func (a *Analysis) evidence(found []Finding) check.Logs {
-	l := check.Logs{Voters: a.members.voters()}
+	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors()}
 	for _, m := range a.members.distinct() {
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
 		l.Members = append(l.Members, check.LoggedMember{
@@ -68,7 +72,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 		running = append(running, check.Running{Member: m.Label, Version: m.Version})
 	}
 
-	all := slices.Concat(check.Conclude(l.Findings), check.Conclude(check.OfReleases(running, check.Log)))
+	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfReleases(running, check.Log)))
 	all = check.Advise(all, check.Situation{Logs: l, Config: config.Cluster{Site: site}})
 	faults, _ := check.Split(all)
 	plan = check.Plan(faults)

@@ -13,6 +13,8 @@ const (
 	// After sampledFrom equal messages in a second, etcd logs only one of sampledEvery. The source is
 	// DefaultZapLoggerConfig in its client/pkg/logutil/zap.go.
 	sampledFrom, sampledEvery = 100, 100
+	// probeKey is what our probes read, and etcdctl endpoint health.
+	probeKey = "health"
 )
 
 // recentRequests is a queue of the requests of a member about which more lines may follow.
@@ -84,7 +86,7 @@ func (r *request) merge(line *request) {
 		r.sizeLost = line.sizeLost && (r.sizeLost || r.lines == traceLine)
 	}
 
-	r.lines |= line.lines
+	r.lines, r.failed = r.lines|line.lines, r.failed || line.failed
 	r.took, r.applying = max(r.took, line.took), max(r.applying, line.applying)
 	r.bytes, r.keys, r.revision = max(r.bytes, line.bytes), max(r.keys, line.keys), max(r.revision, line.revision)
 
@@ -105,6 +107,9 @@ func (a *Analysis) finishOldest(m *member) {
 	q := &m.recent
 	r := q.at(0)
 	q.first, q.len = (q.first+1)%maxRecent, q.len-1
+	if r.failed && r.op == opRead && string(r.key) == probeKey {
+		return // It has waited for as long as the probe let it, which says nothing about the member.
+	}
 
 	g := a.groups.add(r)
 	a.periods.at(m, r.end).addRequest(r, g.name)

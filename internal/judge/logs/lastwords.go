@@ -49,6 +49,19 @@ func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
 	})
 }
 
+// addAttempts takes the requests for the member list that have failed, because they have the addresses.
+func (p *problem) addAttempts(w lastWords) {
+	var attempts []string
+	for _, word := range w {
+		if containsAny(word.text, "get cluster response") {
+			attempts = append(attempts, masked(word.text))
+		}
+	}
+	if attempts != nil {
+		p.before = attempts
+	}
+}
+
 // addCrash takes a fatal line that gives no known reason, and looks for one in the lines before it.
 func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, text []byte) {
 	// In the journal, the fatal line of etcd 3.4 has no level, and only systemd shows that it was the last.

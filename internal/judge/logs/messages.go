@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,7 +37,8 @@ type repeats struct {
 	meaning *meaning
 	quote   string
 	count   int64
-	last    time.Time // zero for the lines of other programs
+	rhythm  // zero for the lines of other programs
+	caller  netip.Addr
 
 	variants map[string]*repeats // the different lines, if the meaning says little about them
 }
@@ -186,7 +188,7 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 	if m == &portCheck && len(e.Text("server-name")) > 0 {
 		m = &endedHandshake
 	}
-	if m == nil && e.Level == etcdlog.Info {
+	if (m == nil && e.Level == etcdlog.Info) || a.isOurWarning(m, e) {
 		return
 	}
 
@@ -196,22 +198,34 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 	} else if len(a.warnings) >= maxWarnings && a.warnings[key] == nil {
 		key = others
 	}
-	if a.warnings[key] == nil {
-		a.warnings[key] = &repeats{meaning: m, quote: others}
-		if key != others {
-			a.warnings[key].quote = quote(e, text)
-		}
+	r := a.warnings[key]
+	if r == nil {
+		r = &repeats{meaning: m, quote: others}
+		a.warnings[key] = r
 	}
-	a.warnings[key].count++
-	a.warnings[key].last = latest(a.warnings[key].last, e.Time)
+	if key != others && (r.count == 0 || (a.Process != nil && e.Time.Sub(r.last) > time.Second)) {
+		r.quote = quote(e, text)
+	}
+	r.count++
+	r.beat(e.Time)
+	r.caller = callerOf(e)
 }
 
 // knownWarnings returns the warnings that have an entry. They name no problem, so they are only remarks.
 func (a *Analysis) knownWarnings() (all []Finding) {
 	for _, r := range mostFirst(a.warnings) {
-		if r.meaning != nil {
-			f := r.finding()
+		if r.meaning == nil {
+			continue
+		}
+
+		// Of a Process, only a client that keeps being turned away is worth that.
+		f := r.finding()
+		if a.Process == nil {
 			f.Severity = cluster.Info
+			all = append(all, f)
+		} else if r.caller.IsValid() && !f.harmless && r.count > fewRejections && a.lasts(r.rhythm) {
+			f.Text = "Member " + a.Process.Name + " keeps rejecting the connections of a client at " + r.caller.String() + "."
+			f.Detail = check.OfClients
 			all = append(all, f)
 		}
 	}

@@ -19,17 +19,27 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 		return cmp.Or(cmp.Compare(p.rank(), q.rank()), q.last.at.Compare(p.last.at), cmp.Compare(p.last.sequence, q.last.sequence))
 	})
 
+	for _, p := range all {
+		p.outlived = a.Process != nil && a.outlives(p)
+	}
+
 	seen := map[problemKey]bool{}
 	for _, p := range all {
-		key := problemKey{p.typ, p.member.resolved()}
+		key := p.problemKey
+		key.member = p.member.resolved()
 		if seen[key] || slices.ContainsFunc(all, p.followsFrom) {
 			continue
 		}
 		seen[key] = true
 
-		if f := p.finding(all); f.Severity == cluster.Critical {
+		f, shown := p.finding(all), true
+		if a.Process != nil {
+			f, shown = a.problemNow(p, all)
+		}
+
+		if shown && f.Severity == cluster.Critical {
 			urgent = append(urgent, f)
-		} else {
+		} else if shown {
 			minor = append(minor, f)
 		}
 	}
@@ -62,6 +72,10 @@ func (p *problem) finding(all []*problem) Finding {
 
 // text returns what follows the member and the verb. Without a known reason, that is what the log has.
 func (p *problem) text() string {
+	if n := len(p.before); n > 0 && p.typ.id == check.JoinPeersUnreachable {
+		_, attempt, _ := strings.Cut(p.before[n-1], "cluster response")
+		return p.typ.text + ". Its last attempt" + printable(attempt)
+	}
 	if p.typ.id != check.Crashed {
 		return p.typ.text
 	}
@@ -85,7 +99,7 @@ func (p *problem) rank() int {
 }
 
 func (p *problem) startedSince() bool {
-	return p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
+	return p.outlived || p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
 }
 
 // ranOn reports whether the same process served clients in spite of the problem, or was still

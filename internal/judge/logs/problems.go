@@ -3,6 +3,7 @@ package logs
 import (
 	"bytes"
 	"cmp"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,6 +49,8 @@ type problemType struct {
 	byDefault bool // it holds only if the error has no other reason, so all of the error must be there
 	exits     bool // the process ends although the line is not fatal
 	handshake bool // it is about connections with TLS
+
+	ofPeersOnly bool // of a client, it is only a warning
 }
 
 func (t *problemType) matches(text []byte) bool {
@@ -79,6 +82,7 @@ func (m moment) after(other moment) bool {
 type problemKey struct {
 	typ    *problemType
 	member *member
+	peers  bool // keeps the handshakes of a Process with its peers apart from those with clients
 }
 
 type problem struct {
@@ -93,6 +97,12 @@ type problem struct {
 	quote    string   // the first line
 	cutOff   bool     // the error of that line is incomplete
 	before   []string // the errors that preceded it, if it gives no reason itself
+
+	// These are for the log of a Process.
+	rhythm   rhythm
+	caller   netip.Addr    // of the last connection, if that came from outside
+	lived    time.Duration // from the start of its process to the last line
+	outlived bool
 }
 
 type problems map[problemKey]*problem
@@ -132,8 +142,11 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	}
 
 	switch t := typeOf(text, level, e.Lacks("error")); {
-	case t == nil:
+	case t == nil, t.ofPeersOnly && !betweenPeers(m, e, text):
 		a.addWarning(e, text)
+	case a.isOurHandshake(t, m, e, text):
+	case t.id == check.JoinPeersUnreachable:
+		a.record(t, m, e, text).addAttempts(m.lastWords)
 	case t.id == check.Crashed:
 		a.addCrash(t, m, e, text)
 	default:
@@ -182,15 +195,23 @@ func (a *Analysis) addErrorOfRequest(m *member, e *etcdlog.Entry) {
 }
 
 func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []byte) *problem {
-	key := problemKey{t, m}
+	ofPeers := t.handshake && betweenPeers(m, e, text)
+	key := problemKey{typ: t, member: m, peers: ofPeers && a.Process != nil}
 	p := a.problems[key]
-	if p == nil {
+	if p == nil || (a.Process != nil && a.isPresent(e.Time) && !a.isPresent(p.last.at)) {
 		p = &problem{problemKey: key, quote: quote(e, text), cutOff: e.Lacks("error")}
 		a.problems[key] = p
 	}
+	if a.Process != nil {
+		if e.Time.Sub(p.rhythm.last) > time.Second || p.count%100 == 0 { // The address in it may have changed.
+			p.quote = quote(e, text)
+		}
+		p.rhythm.beat(e.Time)
+		p.caller, p.lived = callerOf(e), min(e.Time.Sub(m.startedAt.at), time.Hour)
+	}
 
 	p.count++
-	if t.handshake && betweenPeers(m, e, text) {
+	if ofPeers {
 		p.ofPeers++
 	}
 	p.fatal = p.fatal || e.Level == etcdlog.Fatal

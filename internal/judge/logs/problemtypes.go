@@ -330,6 +330,11 @@ var runningProblems = []problemType{
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
 	{
+		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true,
+		text:    "and a peer do not connect, because only one of them uses TLS",
+		phrases: []string{"does not look like a TLS handshake", "HTTP response to HTTPS client"},
+	},
+	{
 		id: check.ClockDrift, effect: disturbs, level: etcdlog.Warn, phrases: []string{"prober found high clock drift"},
 		text: "and a peer have clocks that differ by more than a second, or the probe between them was delayed that long",
 	},

@@ -94,7 +94,13 @@ func (a *Analysis) Report() (Report, error) {
 	}
 
 	r := Report{From: a.from, To: a.to, Inputs: a.inputs, Members: []Member{}}
+	if a.inPast {
+		a.forgetSigns()
+	}
 	for _, m := range a.members.all {
+		if a.Process != nil { // The end of a log seldom has the name.
+			m.name = cmp.Or(m.name, a.Process.Name)
+		}
 		for m.recent.len > 0 {
 			a.finishOldest(m)
 		}

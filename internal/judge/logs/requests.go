@@ -46,6 +46,7 @@ type request struct {
 	steps    steps
 
 	sizeLost, stepsLost bool // the line was cut off before them
+	failed              bool
 
 	// Since etcd 3.7, all traces have the same message, and so are sampled like other frequent lines.
 	sampleable bool
@@ -83,6 +84,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 	r.lines, r.took, r.key = applyLine, e.Duration("took"), firstKey(content)
 	r.keys = numberAfter(response, "range_response_count:")
 	r.sizeLost = e.Lacks("response") || r.took == 0
+	r.failed = len(e.Text("error")) > 0 || bytes.HasPrefix(response, []byte("error:"))
 
 	// A request that went through raft has a header.
 	if !bytes.HasPrefix(content, []byte("header:")) && len(content) > 0 {

@@ -76,11 +76,12 @@ type peerErrors struct {
 	n    int64
 	peer string // the ID in the last one
 	text string
+	last time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
 	if other.n > 0 {
-		*p = peerErrors{n: p.n + other.n, peer: other.peer, text: other.text}
+		*p = peerErrors{n: p.n + other.n, peer: other.peer, text: other.text, last: latest(p.last, other.last)}
 	}
 }
 
@@ -134,7 +135,7 @@ func (s *signs) addRevision(r revisionAt) {
 // addPeerError tells a peer that does not answer from one whose host rejects the connection.
 func (s *signs) addPeerError(peer, text []byte) {
 	has := func(phrase string) bool { return bytes.Contains(text, []byte(phrase)) }
-	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text)}
+	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to}
 
 	switch {
 	case has("connection refused"):

@@ -153,11 +153,13 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 			"and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
-		return causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down: %s.",
+		f := causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down: %s.",
 			calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
+		f.To = total.timeouts.last
+		return f
 
 	case byRefusals:
-		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.to)
+		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
 		f.Member = a.members.peer(total.refusals.peer)
 		f.Text = capitalised(calledPeer(f.Member)) + " was not running, or does not listen on its peer URL: " + printable(total.refusals.text) + "."
 		return f

@@ -47,11 +47,19 @@ func (r Report) forPeople() display.Report {
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.found(), r.why(faults), r.nextSteps(faults),
+			r.caution(), r.found(), r.why(faults), r.nextSteps(faults),
 			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r),
 			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(remarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
+}
+
+// caution is the second line, so that a reader who stops at the word healthy does not miss it.
+func (r Report) caution() display.Section {
+	if r.Caution == "" {
+		return display.Section{}
+	}
+	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
 }
 
 // firstScreenLines is how many lines the findings may take with their figures, so that the first

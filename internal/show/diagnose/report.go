@@ -38,10 +38,11 @@ type Report struct {
 	Time        time.Time           `json:"time"`
 	Health      cluster.HealthState `json:"health"`
 	Summary     string              `json:"summary"`
-	NextFailure string              `json:"next_failure"`    // what one more failure would mean
-	Findings    []check.Finding     `json:"findings"`        // the deepest cause of the worst fault first
-	Reasons     []Reason            `json:"reasons"`         // worst first
-	Causes      []Cause             `json:"probable_causes"` // the most probable first
+	Caution     string              `json:"caution,omitempty"` // what hurts clients now or at the next restart
+	NextFailure string              `json:"next_failure"`      // what one more failure would mean
+	Findings    []check.Finding     `json:"findings"`          // the deepest cause of the worst fault first
+	Reasons     []Reason            `json:"reasons"`           // worst first
+	Causes      []Cause             `json:"probable_causes"`   // the most probable first
 	BlindSpots  []BlindSpot         `json:"blind_spots"`
 	Members     []Member            `json:"members"`
 	Clients     []Clients           `json:"clients"`     // of the members whose own metrics are read
@@ -106,10 +107,10 @@ func New(in Input) Report {
 		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
-	r.NextFailure = health.NextFailure(&v.Verdict)
+	r.Caution, r.NextFailure = health.Caution(), health.NextFailure(&v.Verdict)
 
-	r.Findings = check.Advise(health.Findings, check.Situation{
-		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host,
+	r.Findings = check.Advise(in.Logs.WithRepeated(health.Findings), check.Situation{
+		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	})
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
 	r.addLists()

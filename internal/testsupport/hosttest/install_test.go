@@ -242,10 +242,10 @@ func (m *member) comesUp() {
 
 // diagnosis is what we need of the JSON of diagnose.
 type diagnosis struct {
-	Cluster, Health string
-	Findings        []check.Finding
-	Host            struct{ Summary string }
-	Members         []struct {
+	Cluster, Health, Caution string
+	Findings                 []check.Finding
+	Host                     struct{ Summary string }
+	Members                  []struct {
 		SlowestRead float64 `json:"read_slowest_seconds"`
 	}
 }

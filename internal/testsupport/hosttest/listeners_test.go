@@ -63,17 +63,25 @@ func (m *member) startPeers(advertiseLoopback bool) {
 
 	m.Run("ln -s /usr/local/sbin/etcd /run/elsewhere")
 	for name, port := range map[string]string{"b": "33", "c": "43"} {
-		flags := fmt.Sprintf("--name=%s --data-dir=/run/%[1]s --initial-cluster=%s --client-cert-auth --peer-client-cert-auth", name, initial)
-		for _, s := range m.settings {
-			if strings.HasSuffix(s.name, "-file") || strings.HasSuffix(s.name, "-urls") && s.name != "listen-metrics-urls" {
-				flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
-			}
-		}
+		more := ""
 		if advertiseLoopback {
-			flags += " --advertise-client-urls=http://127.0.0.1:" + port + "78,https://" + Address + ":" + port + "79"
+			more = "--advertise-client-urls=http://127.0.0.1:" + port + "78,https://" + Address + ":" + port + "79"
 		}
-		m.background("/run/elsewhere "+flags, port+"80")
+		m.startPeer(name, port, more)
 	}
+}
+
+// startPeer starts a member like this one, whose ports begin with other digits.
+func (m *member) startPeer(name, port, more string) {
+	etcdtest.Eventually(m.t, time.Minute, "its port is free", func() bool { return !strings.Contains(m.Run("ss -ltn"), ":"+port+"80 ") })
+
+	flags := fmt.Sprintf("--name=%s --data-dir=/run/%[1]s --initial-cluster=%s --client-cert-auth --peer-client-cert-auth", name, m.get("initial-cluster"))
+	for _, s := range m.settings {
+		if strings.HasSuffix(s.name, "-file") || strings.HasSuffix(s.name, "-urls") && s.name != "listen-metrics-urls" {
+			flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
+		}
+	}
+	m.background("/run/elsewhere "+flags+" "+more, port+"80")
 }
 
 // awaitPeers waits until both of those members serve linearizable reads.

@@ -1,0 +1,148 @@
+package local
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+const (
+	// justEnded is twice the longest time that the kubelet waits before it starts a container again.
+	justEnded = 10 * time.Minute
+	// maxContainers bounds the logs that are read.
+	maxContainers = 8
+
+	podmanContainers = "/var/lib/containers/storage/overlay-containers"
+)
+
+// findEndedContainers reads what the runtimes keep on disk, which only root can write. It asks none of them.
+func (m *machine) findEndedContainers() {
+	var groups strings.Builder
+	for _, p := range m.processes {
+		groups.WriteString(strings.ReplaceAll(p.text("cgroup"), "_", "-")) // systemd's names have the UID of a pod with underscores.
+	}
+
+	add := func(id string, c host.Container) {
+		described := slices.ContainsFunc(m.found, func(known *candidate) bool {
+			return slices.ContainsFunc(known.Log.Files, func(file string) bool { return strings.Contains(file, id) })
+		})
+		if !described && !strings.Contains(groups.String(), id) && len(m.Containers) < maxContainers {
+			c.Name = cluster.SafeLabel(c.Name)
+			m.Containers = append(m.Containers, c)
+		}
+	}
+	endedInDocker(add)
+	endedInPodman(add)
+	endedInPods(add)
+}
+
+// dockerContainers returns the directory in which Docker has one for each container.
+func dockerContainers() string {
+	var daemon struct {
+		Root string `json:"data-root"`
+	}
+	readJSON("/etc/docker/daemon.json", &daemon)
+	return cmp.Or(daemon.Root, "/var/lib/docker") + "/containers"
+}
+
+func endedInDocker(add func(id string, c host.Container)) {
+	for _, file := range glob(dockerContainers() + "/*/config.v2.json") {
+		var c struct {
+			Name, Path string
+			Config     struct{ Image string }
+			State      struct {
+				Running, Restarting, OOMKilled bool
+				ExitCode                       int
+				FinishedAt                     time.Time
+			}
+		}
+		if !readJSON(file, &c) || (!etcdProgram.MatchString(path.Base(c.Path)) && !isImageOfEtcd(c.Config.Image)) {
+			continue
+		}
+
+		state := fmt.Sprintf("keeps restarting in Docker, and has last ended with exit code %d", c.State.ExitCode)
+		if !c.State.Restarting {
+			state = fmt.Sprintf("has ended in Docker with exit code %d", c.State.ExitCode)
+		}
+		if c.State.OOMKilled {
+			state += ", for lack of memory"
+		}
+
+		// docker stop ends a container with 0, or with 128 and the number of its signal.
+		failed := c.State.OOMKilled || (c.State.ExitCode > 0 && c.State.ExitCode < 128)
+		if c.State.Restarting || (!c.State.Running && failed && time.Since(c.State.FinishedAt) < justEnded) {
+			dir, name := filepath.Dir(file), strings.TrimPrefix(c.Name, "/")
+			add(filepath.Base(dir), host.Container{
+				Name: name, State: state, Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
+			})
+		}
+	}
+}
+
+// endedInPodman goes by the log, because Podman keeps the state in a database. It finds none that logs to the journal.
+func endedInPodman(add func(id string, c host.Container)) {
+	var all []struct {
+		ID, Metadata string
+		Names        []string
+	}
+	readJSON(podmanContainers+"/containers.json", &all)
+
+	for _, c := range all {
+		var metadata struct {
+			Image string `json:"image-name"`
+		}
+		log := filepath.Join(podmanContainers, filepath.Base(c.ID), "userdata/ctr.log")
+		if json.Unmarshal([]byte(c.Metadata), &metadata) == nil && isImageOfEtcd(metadata.Image) && len(c.Names) > 0 && justWritten(log) {
+			add(c.ID, host.Container{
+				Name: c.Names[0], State: "of Podman has logged in the last minutes, and has no process of etcd now",
+				Log: host.Log{Files: []string{log}}, ShowLog: "podman logs --tail=50 " + display.ShellQuote(c.Names[0]),
+			})
+		}
+	}
+}
+
+// endedInPods goes by the logs of the kubelet, which are named after the number of restarts.
+func endedInPods(add func(id string, c host.Container)) {
+	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
+		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
+		restarts := 0
+		for _, file := range glob(dir + "/*.log") {
+			restarts = max(restarts, number(strings.TrimSuffix(filepath.Base(file), ".log")))
+		}
+
+		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && justWritten(log) {
+			add(pod[2], host.Container{
+				Name: pod[1], State: "of the namespace " + cluster.SafeLabel(pod[0]) + " does not run, after " + display.Count(restarts, "restart"),
+				Log: host.Log{Files: []string{log}}, ShowLog: "tail -n 50 " + display.ShellQuote(log),
+			})
+		}
+	}
+}
+
+// isImageOfEtcd recognises names such as quay.io/coreos/etcd:v3.6.4.
+func isImageOfEtcd(image string) bool {
+	image, _, _ = strings.Cut(image, "@")
+	name, _, _ := strings.Cut(path.Base(image), ":")
+	return name == "etcd" || strings.HasSuffix(name, "-etcd")
+}
+
+func justWritten(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && time.Since(info.ModTime()) < justEnded
+}
+
+// readJSON reports whether a file could be read and decoded.
+func readJSON(file string, into any) bool {
+	text, err := readFile(file)
+	return err == nil && json.Unmarshal(text, into) == nil
+}
