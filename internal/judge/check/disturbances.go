@@ -30,8 +30,13 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: PeerSchemeDiffers, Meaning: "A member and its peer do not connect, because only one of them uses TLS.", Needs: inLog,
 		Runbook: "tasks#turn-on-tls", Explains: whenRejected,
-		Steps: fixed("Members connect to the peer URLs in the member list, which new settings do not change. " +
-			"Let each member listen with the scheme that the list has for it (--listen-peer-urls), and then change one at a time."),
+		Steps: func(_ *Situation, f Finding) []display.Step {
+			if f.ExplainedBy != "" {
+				return nil
+			}
+			return do("Members connect to the peer URLs in the member list, which new settings do not change. " +
+				"Let each member listen with the scheme that the list has for it (--listen-peer-urls), and then change one at a time.")
+		},
 	},
 	{
 		ID: ClockDrift, Meaning: "The clocks of two members differ by more than a second, or a probe between them took that long.", Needs: inLog,

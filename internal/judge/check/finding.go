@@ -83,7 +83,7 @@ func (f Finding) hurtsClients() bool {
 	case f.Source == Log:
 		return f.Severity == cluster.Critical || f.Detail == OfClients || subject == Certificates || f.ID == ErrorSurvived
 	}
-	return false
+	return f.harms
 }
 
 // canReach reports whether the finding can have an effect on that member, or on the cluster for "".

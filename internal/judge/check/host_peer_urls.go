@@ -13,6 +13,9 @@ import (
 
 const advertisedToPeers, listenForPeers = "initial-advertise-peer-urls", "listen-peer-urls"
 
+// notListening is the Detail of PeerURLChanged if the running process is already out of its peers' reach.
+const notListening = "not listening"
+
 // memberList returns the ID of the member and the list: that of the cluster, or else the copy in its data.
 func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMember) {
 	if in.live != nil {
@@ -66,10 +69,10 @@ func (in *inspection) checkStoredPeerURLs() {
 	if reached(in.InUse()) {
 		does = stopsPeersAtRestart
 	}
-	mend := []display.Step{
-		display.Do("New settings do not change the member list. If the change is meant and the cluster has a quorum, update the list:", update),
-		display.Do("Otherwise, let each member listen at its listed peer URL again, restart it, and then change one at a time. " +
-			"If the old addresses are gone, see " + RunbookURL("tasks#all-members-have-new-addresses")),
+	mend := do("New settings do not change the member list. If the change is a mistake, put it back. If it is meant, update the list:", update)
+	if in.live == nil {
+		mend = do("The member list can only be changed with a quorum. Let each member listen at its listed peer URL again, and restart it. "+
+			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
 	in.add(PeerURLChanged, does, mend, "the member list has %s, to which its peers connect, but %v is %s", urls, listen, listen.Quoted())
 }

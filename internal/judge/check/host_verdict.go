@@ -138,6 +138,9 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
 	hintAtForcedStart(h.Findings, &e.Verdict)
+	for i, f := range h.Findings { // From the host of a member, we see the peer ports as it does.
+		h.Findings[i].harms = f.harms || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
+	}
 	return h.With(doubts(here, e, h.With().State)...)
 }
 
@@ -257,6 +260,10 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
 		if !in.Foreign {
 			f.mend = flaw.mend
+		}
+
+		if flaw.id == PeerURLChanged && flaw.effect == stopsPeers && !stopped {
+			f.Detail = notListening
 		}
 
 		verb := ":"

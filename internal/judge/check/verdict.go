@@ -44,6 +44,8 @@ func explains(cause, effect *Finding) bool {
 	switch {
 	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
 		return false
+	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
+		return cause.Detail == notListening && cause.Member == effect.Member
 	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
 		return false // It is about the next start.
 	case cause.Source == Log && cause.Detail == OfClients:
