@@ -5,131 +5,220 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Limits beyond which something counts as a bottleneck. Package cause has those for the members' CPU
-// and network.
+// Limits beyond which something counts as a bottleneck.
 const (
-	slowFsync = 0.010 // seconds; etcd recommends a 99th percentile below that
-	busyCPU   = 0.85  // of the cores available to this process
-	busyHost  = 0.90  // of the cores of this host
+	busyDisk      = 0.60  // of the time, in WAL fsyncs
+	busyCPU       = 0.85  // of the cores available to a process
+	busyHost      = 0.90  // of the cores of this host
+	slowFsync     = 0.010 // seconds; etcd recommends a 99th percentile below that
+	slowRoundTrip = 0.005 // seconds; members in one region are closer
+	// goodPart is the fraction of the latency that a delay must account for.
+	goodPart = 0.25
 )
 
-// bottleneck derives the bottleneck from the other parts of a report. The members are judged as
-// diagnose judges them.
+// Less than this is not judged. A member takes two samples of each peer every 30 seconds.
+const (
+	fewOperations = 10
+	fewSeconds    = 0.5
+	fewRoundTrips = 4
+)
+
+// limit is one way in which a report shows a bottleneck on a member. Those of this host ignore the member.
+type limit struct {
+	what string
+	// seen returns the evidence of its own, and the fraction of the resource or of the latency that it takes.
+	// Without evidence, the text is "".
+	seen   func(Report, MemberReport) (evidence string, fraction float64)
+	unless []func(Report, MemberReport) bool // each of these rules it out
+}
+
+var limits = []limit{
+	{what: "disk", seen: diskIsBusy, unless: []func(Report, MemberReport) bool{noWriteWaitedForDisk, requestsWaitForMore}},
+	{what: "disk", seen: diskIsSlow, unless: []func(Report, MemberReport) bool{noWriteWaitedForDisk, outOfCores}},
+	{what: "network", seen: peersAreFar, unless: []func(Report, MemberReport) bool{needsNoPeer, outOfCores}},
+	{what: "cpu", seen: memberIsBusy},
+	{what: "cpu", seen: hostIsShared, unless: []func(Report, MemberReport) bool{clientUsesMost}},
+	{what: "client", seen: clientIsBusy},
+	{what: "client", seen: hostIsShared, unless: []func(Report, MemberReport) bool{membersUseMost}},
+}
+
+// reached is a limit that a run has reached.
+type reached struct {
+	what, evidence string
+	fraction       float64
+}
+
+// bottleneck derives the bottleneck from the other parts of a report.
 func bottleneck(r Report) Bottleneck {
-	limited := r.Schedule == nil || r.Schedule.Achieved < 0.98*r.Schedule.Offered || r.Operations.NeverSent > 0
+	if r.Operations.Succeeded < fewOperations || r.Duration < fewSeconds {
+		few := fmt.Sprintf("%s in %s are too few measurements", display.Count(r.Operations.Succeeded, "successful operation"), display.PreciseSeconds(r.Duration))
+		return Bottleneck{What: "unknown", Evidence: []string{few}}
+	}
 
-	haveMetrics := false
-	var memberCPU float64
-	evidence := cause.Evidence{Limits: cause.Limits{FsyncP99: slowFsync}}
+	all := reachedLimits(r)
+	if len(all) == 0 {
+		return noLimitReached(r)
+	}
+
+	b := Bottleneck{What: all[0].what}
+	var others []string
+	for _, l := range all {
+		if l.what == b.What {
+			b.Evidence = append(b.Evidence, l.evidence)
+		} else {
+			others = append(others, "also "+l.what+": "+l.evidence)
+		}
+	}
+	b.Evidence = append(b.Evidence, others...)
+	return b
+}
+
+// reachedLimits returns each piece of evidence that nothing rules out, the busiest resource first.
+func reachedLimits(r Report) []reached {
+	members := r.Server.Members
+	if len(members) == 0 {
+		members = []MemberReport{{}}
+	}
+
+	var all []reached
+	for _, l := range limits {
+		for _, m := range members {
+			evidence, fraction := l.seen(r, m)
+			ruledOut := slices.ContainsFunc(l.unless, func(objects func(Report, MemberReport) bool) bool { return objects(r, m) })
+			if evidence != "" && !ruledOut {
+				all = append(all, reached{what: l.what, evidence: evidence, fraction: fraction})
+			}
+		}
+	}
+
+	slices.SortFunc(all, func(a, b reached) int {
+		return cmp.Or(cmp.Compare(b.fraction, a.fraction), cmp.Compare(a.evidence, b.evidence))
+	})
+	return slices.Compact(all)
+}
+
+// noLimitReached says that there is no bottleneck only if the run has shown it, by keeping its schedule.
+func noLimitReached(r Report) Bottleneck {
+	b := Bottleneck{What: "unknown", Evidence: []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput"}}
+	unmeasured := slices.DeleteFunc(slices.Clone(r.Server.Members), func(m MemberReport) bool { return m.CPUCores != nil })
+	if len(unmeasured) == len(r.Server.Members) {
+		b.Evidence = []string{"no member's metrics could be read both before and after the run"}
+	} else {
+		for _, m := range unmeasured {
+			b.Evidence = append(b.Evidence, "the metrics of "+m.Member+" could not be read")
+		}
+		if s := r.Schedule; s != nil && s.Achieved >= 0.98*s.Offered && r.Operations.ErrorRate() == 0 {
+			b.What, b.Evidence[0] = "none", "etcd kept up with the offered rate, and nothing that was measured is at its limit"
+		}
+	}
+
+	// Jobs of a low priority fill a host too, so this is no evidence by itself.
+	if busy := r.Server.Client.HostBusy; busy != nil && *busy > busyHost {
+		b.Evidence = append(b.Evidence, "this host's CPU was "+percent(busy)+" busy, so other programs may have delayed the run")
+	}
+	return b
+}
+
+func diskIsBusy(_ Report, m MemberReport) (string, float64) {
+	if valueOf(m.FsyncBusy) <= busyDisk {
+		return "", 0
+	}
+	return fmt.Sprintf("%s spends %s of the time on WAL fsyncs", m.Member, percent(m.FsyncBusy)), *m.FsyncBusy
+}
+
+func diskIsSlow(r Report, m MemberReport) (string, float64) {
+	fsync, write := valueOf(m.FsyncMean), r.ofWrites(func(d Distribution) *float64 { return d.Mean })
+	if fsync < slowFsync || fsync < goodPart*write {
+		return "", 0
+	}
+	return fmt.Sprintf("a WAL fsync of %s takes %s on average", m.Member, display.PreciseSeconds(fsync)), fsync / max(write, fsync)
+}
+
+// noWriteWaitedForDisk holds for a run that only reads, and for a follower that neither the quorum nor a client needs.
+func noWriteWaitedForDisk(r Report, m MemberReport) bool {
+	slowWrite := r.ofWrites(func(d Distribution) *float64 { return cmp.Or(d.P999, d.Max) })
+	return slowWrite == 0 || slowWrite < valueOf(m.FsyncMean)
+}
+
+// requestsWaitForMore reports whether requests take far longer than the few fsyncs that each needs. Steady
+// writes keep even a fast disk busy, because the next fsync begins when one has ended.
+func requestsWaitForMore(r Report, m MemberReport) bool {
+	return valueOf(cmp.Or(r.Service, &r.Latency).P50) > 20*valueOf(m.FsyncMean)
+}
+
+// peersAreFar uses the lower bound of a bucket, which is half of the upper one.
+func peersAreFar(r Report, m MemberReport) (string, float64) {
+	trip, latency := valueOf(m.PeerP25)/2, valueOf(r.Latency.Mean)
+	if !m.Leader || trip < slowRoundTrip || trip < goodPart*latency {
+		return "", 0
+	}
+	return fmt.Sprintf("most round trips from %s to its peers take more than %s", m.Member, display.PreciseSeconds(trip)), trip / max(latency, trip)
+}
+
+// needsNoPeer reports whether most operations were faster than a round trip.
+func needsNoPeer(r Report, m MemberReport) bool { return valueOf(r.Latency.P50) < valueOf(m.PeerP25)/2 }
+
+// outOfCores matters because such a member also measures slow syncs and round trips.
+func outOfCores(_ Report, m MemberReport) bool {
+	return m.CPULimit != nil && valueOf(m.CPUCores) > busyCPU**m.CPULimit
+}
+
+func memberIsBusy(r Report, m MemberReport) (string, float64) {
+	if !outOfCores(r, m) {
+		return "", 0
+	}
+	return fmt.Sprintf("%s keeps %.1f of its %.0f cores busy", m.Member, *m.CPUCores, *m.CPULimit), *m.CPUCores / *m.CPULimit
+}
+
+func clientIsBusy(r Report, _ MemberReport) (string, float64) {
+	own, cores := r.clientCores(), r.Server.Client.Cores
+	if own <= busyCPU*float64(cores) {
+		return "", 0
+	}
+	return fmt.Sprintf("this process keeps %.1f of its %d cores busy", own, cores), own / float64(cores)
+}
+
+// hostIsShared is seen if this process and the members fill the host together. This process may be
+// limited to fewer cores than the host has, so the host must be busy too.
+func hostIsShared(r Report, _ MemberReport) (string, float64) {
+	c, own, members := r.Server.Client, r.clientCores(), r.memberCores()
+	spare := c.HostBusy != nil && *c.HostBusy <= busyCPU
+	if !c.SameHost || spare || own+members <= busyCPU*float64(c.Cores) {
+		return "", 0
+	}
+	return fmt.Sprintf("this process (%.1f) and the members (%.1f) share %d cores", own, members, c.Cores), (own + members) / float64(c.Cores)
+}
+
+func clientUsesMost(r Report, _ MemberReport) bool { return r.clientCores() > r.memberCores() }
+
+func membersUseMost(r Report, m MemberReport) bool { return !clientUsesMost(r, m) }
+
+func (r Report) clientCores() float64 { return valueOf(r.Server.Client.CPUSeconds) / r.Duration }
+
+func (r Report) memberCores() (cores float64) {
 	for _, m := range r.Server.Members {
-		if m.CPUCores != nil {
-			haveMetrics, memberCPU = true, memberCPU+*m.CPUCores
+		cores += valueOf(m.CPUCores)
+	}
+	return cores
+}
+
+// ofWrites returns the highest value of a figure among the kinds of writes; 0 if the run had none.
+func (r Report) ofWrites(figure func(Distribution) *float64) (highest float64) {
+	for _, k := range r.Kinds {
+		if !k.Read && !k.Aside {
+			highest = max(highest, valueOf(figure(k.Latency)))
 		}
-		evidence.Members = append(evidence.Members, m.evidence())
 	}
-
-	figures := map[cause.Kind][]string{}
-	for _, f := range cause.Find(evidence) {
-		figures[f.Kind] = append(figures[f.Kind], f.Figures...)
-	}
-	disk, cpu, network := figures[cause.Disk], figures[cause.CPU], figures[cause.Network]
-	client := clientEvidence(r, memberCPU)
-
-	switch {
-	case !haveMetrics && len(client) == 0:
-		return Bottleneck{What: "unknown", Evidence: []string{"no member's metrics could be read both before and after the run"}}
-	case len(client) > 0 && len(cpu) == 0:
-		return Bottleneck{What: "client", Evidence: client}
-	case len(cpu) > 0:
-		return Bottleneck{What: "cpu", Evidence: append(cpu, client...)}
-	case len(disk) > 0:
-		return Bottleneck{What: "disk", Evidence: disk}
-	case len(network) > 0:
-		return Bottleneck{What: "network", Evidence: network}
-	case !limited:
-		return Bottleneck{What: "none", Evidence: []string{"etcd kept up with the offered rate, and nothing is near its limit"}}
-	}
-	return Bottleneck{What: "none", Evidence: []string{"disk, network and CPU have capacity left: more clients or connections may increase the throughput"}}
+	return highest
 }
 
-// evidence returns what the report knows of a member's resources. It leaves out the load of clients,
-// which is the benchmark's own.
-func (m MemberReport) evidence() cause.Member {
-	opt := func(v *float64) (o cluster.Opt[float64]) {
-		if v != nil {
-			o = cluster.Known(*v)
-		}
-		return o
+// valueOf is 0 for a figure that was not measured, which is evidence of nothing.
+func valueOf(figure *float64) float64 {
+	if figure == nil {
+		return 0
 	}
-	return cause.Member{Label: m.Member, Leader: m.Leader, Load: cluster.Known(cause.Load{
-		FsyncP99: opt(m.FsyncP99), FsyncBusy: opt(m.FsyncBusy), PeerP99: opt(m.PeerP99), CPU: opt(m.CPUCores), Cores: opt(m.CPULimit),
-	})}
-}
-
-// clientEvidence returns evidence that the client is the limit: its CPU is
-// busy. It may share the host with members.
-func clientEvidence(r Report, memberCPU float64) []string {
-	c := r.Server.Client
-	if c.CPUSeconds == nil || r.Duration <= 0 {
-		return nil
-	}
-	own := *c.CPUSeconds / r.Duration
-	switch {
-	case own > busyCPU*float64(c.Cores):
-		return []string{fmt.Sprintf("this process keeps %.1f of its %d cores busy", own, c.Cores)}
-	case c.SameHost && own+memberCPU > busyCPU*float64(c.Cores):
-		return []string{fmt.Sprintf("this process (%.1f) and the members (%.1f) share %d cores", own, memberCPU, c.Cores)}
-	case c.HostBusy != nil && *c.HostBusy > busyHost:
-		return []string{fmt.Sprintf("this host's CPU is %.0f %% busy; this process uses %.1f of %d cores", 100**c.HostBusy, own, c.Cores)}
-	}
-	return nil
-}
-
-// remote reports whether the endpoint is on another host, judging by its name.
-func (r *recorder) remote() bool { return !etcd.Loopback(r.endpoint) }
-
-// newMemberReports compares the members' metrics from before and after the
-// measurement.
-func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Verdict) []MemberReport {
-	reports := []MemberReport{}
-	for _, m := range v.Members {
-		r := MemberReport{Member: m.Label, Leader: m.ID == v.Leader.Leader}
-		r.DBSizeBytes = m.DBSize().Ptr()
-		a, okBefore := before[m.ID]
-		b, okAfter := after[m.ID]
-		if okBefore && okAfter {
-			r.compare(a, b)
-		}
-		reports = append(reports, r)
-	}
-	slices.SortFunc(reports, func(a, b MemberReport) int { return cmp.Compare(a.Member, b.Member) })
-	return reports
-}
-
-func (m *MemberReport) compare(before, after cluster.Digest) {
-	wall := after.At.Sub(before.At).Seconds()
-	fsync := after.HistogramIncrease(before, cluster.DigestWALFsync)
-	m.FsyncP99 = pointer(fsync.Quantile(0.99))
-	if fsync.Count > 0 && wall > 0 {
-		m.FsyncBusy = new(fsync.Sum / wall)
-	}
-	m.CommitP99 = pointer(after.HistogramIncrease(before, cluster.DigestBackendCommit).Quantile(0.99))
-	m.PeerP99 = pointer(after.HistogramIncrease(before, cluster.DigestPeerRoundTrip).Quantile(0.99))
-	m.Committed = pointer(after.Increase(before, cluster.DigestProposalsCommitted))
-	m.FailedProposal = pointer(after.Increase(before, cluster.DigestProposalsFailed))
-	m.SlowApplies = pointer(after.Increase(before, cluster.DigestSlowApplies))
-	m.CPULimit = pointer(after.Value(cluster.DigestGOMAXPROCS))
-	if cpu, known := after.Increase(before, cluster.DigestCPU).Get(); known && wall > 0 {
-		m.CPUCores = new(cpu / wall)
-	}
-}
-
-// pointer returns nil for an unknown value, which becomes null in JSON.
-func pointer(v cluster.Opt[float64]) *float64 {
-	return v.Ptr()
+	return *figure
 }

@@ -1,37 +1,89 @@
 package benchmark
 
 import (
+	"strings"
 	"testing"
 )
 
 func TestBottleneck(t *testing.T) {
 	v := func(x float64) *float64 { return &x }
-	member := MemberReport{Member: "m0", CPUCores: v(0.5), CPULimit: v(4), FsyncP99: v(0.004), FsyncBusy: v(0.2), PeerP99: v(0.001)}
-	base := Report{Duration: 10, Server: ServerReport{
-		Members: []MemberReport{member}, Client: ClientReport{CPUSeconds: v(5), Cores: 4},
-	}}
+	take := func(r *Report, seconds float64) {
+		r.Latency = Distribution{Mean: v(seconds), P50: v(seconds), Max: v(2 * seconds)}
+		r.Kinds = []KindReport{{Name: "write", Latency: r.Latency}}
+	}
+	slowDisk := func(m *MemberReport, r *Report) {
+		m.FsyncMean, m.FsyncBusy = v(0.025), v(0.94)
+		take(r, 0.027)
+	}
+
 	for _, c := range []struct {
-		want   string
-		change func(m *MemberReport, r *Report)
+		name, want, says string
+		change           func(m *MemberReport, r *Report)
 	}{
-		{"none", func(*MemberReport, *Report) {}},
-		{"disk", func(m *MemberReport, _ *Report) { m.FsyncP99 = v(0.016) }},
-		{"disk", func(m *MemberReport, _ *Report) { m.FsyncBusy = v(0.9) }},
-		{"network", func(m *MemberReport, _ *Report) { m.PeerP99 = v(0.05) }},
-		{"cpu", func(m *MemberReport, _ *Report) { m.CPUCores = v(3.9) }},
-		{"client", func(_ *MemberReport, r *Report) { r.Server.Client.CPUSeconds = v(39) }},
-		{"client", func(m *MemberReport, r *Report) {
+		{name: "a closed loop is limited by something", want: "unknown", change: func(*MemberReport, *Report) {}},
+		{name: "the schedule is kept", want: "none", change: func(_ *MemberReport, r *Report) { r.Schedule = &Schedule{Offered: 100, Achieved: 100} }},
+		{name: "the schedule is kept by failures", want: "unknown", change: func(_ *MemberReport, r *Report) {
+			r.Schedule, r.Operations.Failed = &Schedule{Offered: 100, Achieved: 100}, 500
+		}},
+		{name: "no metrics", want: "unknown", says: "metrics", change: func(m *MemberReport, _ *Report) { *m = MemberReport{Member: "m0"} }},
+		{name: "few operations", want: "unknown", says: "too few", change: func(m *MemberReport, r *Report) { slowDisk(m, r); r.Operations.Succeeded = 9 }},
+		{name: "a short run", want: "unknown", says: "too few", change: func(_ *MemberReport, r *Report) { r.Duration = 0.1 }},
+
+		{name: "a slow disk", want: "disk", change: slowDisk},
+		{name: "a slow disk on a busy host", want: "disk", change: func(m *MemberReport, r *Report) { slowDisk(m, r); r.Server.Client.HostBusy = v(1) }},
+		{name: "a slow disk at a low rate", want: "disk", change: func(m *MemberReport, r *Report) { slowDisk(m, r); m.FsyncBusy = v(0.1) }},
+		{name: "reads need no disk", want: "unknown", change: func(m *MemberReport, r *Report) { slowDisk(m, r); r.Kinds[0].Read = true }},
+		{name: "no write waits for that disk", want: "unknown", change: func(m *MemberReport, r *Report) { slowDisk(m, r); take(r, 0.002) }},
+		{name: "a fast disk that is always syncing", want: "unknown", change: func(m *MemberReport, r *Report) { m.FsyncBusy = v(0.7); take(r, 0.1) }},
+		{name: "rare slow fsyncs", want: "unknown", change: func(m *MemberReport, _ *Report) { m.FsyncP99 = v(0.016) }},
+		{name: "fsyncs are a small part", want: "unknown", change: func(m *MemberReport, r *Report) { m.FsyncMean = v(0.012); take(r, 0.3) }},
+
+		{name: "distant peers", want: "network", change: func(m *MemberReport, r *Report) { m.PeerP25 = v(0.0512); take(r, 0.05) }},
+		{name: "slow setup of connections", want: "unknown", change: func(m *MemberReport, _ *Report) { m.PeerP99 = v(0.2048) }},
+		{name: "reads that need no peer", want: "unknown", change: func(m *MemberReport, _ *Report) { m.PeerP25 = v(0.0512) }},
+
+		{name: "a busy member", want: "cpu", change: func(m *MemberReport, _ *Report) { m.CPUCores = v(3.9) }},
+		{name: "a busy client", want: "client", change: func(_ *MemberReport, r *Report) { r.Server.Client.CPUSeconds = v(39) }},
+		{name: "the client fills a shared host", want: "client", change: func(m *MemberReport, r *Report) {
 			r.Server.Client.SameHost, r.Server.Client.CPUSeconds, m.CPUCores = true, v(20), v(1.9)
 		}},
-		{"client", func(_ *MemberReport, r *Report) { r.Server.Client.HostBusy = v(0.97) }},
-		{"unknown", func(m *MemberReport, _ *Report) { *m = MemberReport{Member: "m0"} }},
+		{name: "the members fill a shared host", want: "cpu", change: func(m *MemberReport, r *Report) {
+			r.Server.Client.SameHost, r.Server.Client.CPUSeconds, m.CPUCores = true, v(5), v(3.2)
+		}},
+		{name: "others fill the host", want: "unknown", says: "97 % busy", change: func(_ *MemberReport, r *Report) { r.Server.Client.HostBusy = v(0.97) }},
+
+		{name: "the disk is busier than the client", want: "disk", says: "also client", change: func(m *MemberReport, r *Report) {
+			slowDisk(m, r)
+			r.Server.Client.CPUSeconds = v(35)
+		}},
+		{name: "the client is busier than the disk", want: "client", says: "also disk", change: func(m *MemberReport, r *Report) {
+			slowDisk(m, r)
+			r.Server.Client.CPUSeconds = v(39)
+		}},
 	} {
-		m, r := member, base
+		m := MemberReport{Member: "m0", Leader: true, CPUCores: v(0.5), CPULimit: v(4), FsyncMean: v(0.001), FsyncBusy: v(0.2), PeerP25: v(0.0008)}
+		r := Report{Duration: 10, Operations: Operations{Succeeded: 1000}, Server: ServerReport{Client: ClientReport{CPUSeconds: v(5), Cores: 4}}}
+		take(&r, 0.005)
 		c.change(&m, &r)
 		r.Server.Members = []MemberReport{m}
-		if got := bottleneck(r); got.What != c.want || len(got.Evidence) == 0 {
-			t.Errorf("%+v, want %s", got, c.want)
+
+		got := bottleneck(r)
+		if evidence := strings.Join(got.Evidence, "; "); got.What != c.want || evidence == "" || !strings.Contains(evidence, c.says) {
+			t.Errorf("%s: %+v, want %s and %q", c.name, got, c.want, c.says)
 		}
+	}
+}
+
+func TestTooFewOperationsAreNotJudged(t *testing.T) {
+	r := Report{Operations: Operations{Succeeded: 50}, Latency: Distribution{Count: 50}}
+	r.SLOs = SLO{P99Seconds: 0.1}.evaluate(r, SLO{})
+
+	var text strings.Builder
+	if err := r.WriteText(&text); err != nil || !strings.Contains(text.String(), "UNKNOWN: 50 operations are too few") {
+		t.Errorf("%v: %s", err, &text)
+	}
+	if !r.Missed() {
+		t.Error("a target that was not measured counts as met")
 	}
 }
 

@@ -35,9 +35,7 @@ func TestSlowDisk(t *testing.T) {
 	if r.Latency.P50 == nil || *r.Latency.P50 < delay.Seconds() {
 		t.Errorf("the median write took %v", r.Latency.P50)
 	}
-	// Ignore other load on this machine.
-	r.Server.Client = ClientReport{}
-	if got := bottleneck(r); got.What != "disk" || len(got.Evidence) != 2 {
+	if got := r.Bottleneck; got.What != "disk" || len(got.Evidence) != 2 {
 		t.Errorf("the bottleneck is %s: %v", got.What, got.Evidence)
 	}
 }

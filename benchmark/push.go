@@ -126,7 +126,10 @@ func resultMetrics(r Report) []metric {
 	}
 	for _, s := range r.SLOs {
 		if s.Asked {
-			targets[s.Name], met[s.Name] = s.Target, toFloat(s.Met)
+			targets[s.Name] = s.Target
+		}
+		if s.Asked && !r.tooFewFor(s) {
+			met[s.Name] = toFloat(s.Met)
 		}
 	}
 	return []metric{

@@ -254,7 +254,8 @@ type SearchStep struct {
 	Met        bool     `json:"met"`
 }
 
-// Bottleneck is what most likely limited the performance.
+// Bottleneck is what limited the performance. If several resources did, What is the busiest, and
+// the evidence on each of the others begins with "also" and its name.
 type Bottleneck struct {
 	What     string   `json:"what"` // disk, network, cpu, client, none or unknown
 	Evidence []string `json:"evidence"`
@@ -287,8 +288,10 @@ type MemberReport struct {
 	Leader         bool     `json:"leader"` // at the end
 	FsyncP99       *float64 `json:"wal_fsync_p99_seconds"`
 	FsyncBusy      *float64 `json:"wal_fsync_busy_ratio"` // fraction of the time
+	FsyncMean      *float64 `json:"wal_fsync_mean_seconds"`
 	CommitP99      *float64 `json:"backend_commit_p99_seconds"`
 	PeerP99        *float64 `json:"peer_round_trip_p99_seconds"` // the slowest peer's
+	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"` // without the probes that set up a connection
 	CPUCores       *float64 `json:"cpu_cores"`                   // in use, on average
 	CPULimit       *float64 `json:"cpu_limit_cores"`             // available to it
 	Committed      *float64 `json:"proposals_committed"`

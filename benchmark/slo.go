@@ -69,6 +69,11 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 	return out
 }
 
+// tooFewFor reports whether a run without failures had too few operations to judge a target.
+func (r Report) tooFewFor(s SLOResult) bool {
+	return s.Name == "p99_latency" && s.Actual == nil && r.Latency.Count > 0 && r.Operations.ErrorRate() == 0
+}
+
 // Missed reports whether any requested target was missed.
 func (r Report) Missed() bool {
 	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool { return s.Asked && !s.Met })

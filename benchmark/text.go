@@ -101,7 +101,7 @@ func (t *textWriter) counts(r Report) {
 		t.line("  %d more were still in flight when the run ended", o.Unfinished)
 	}
 	if o.NeverSent > 0 {
-		t.line("  %d more were due but never sent: etcd is slower than the schedule", o.NeverSent)
+		t.line("  %d more were due but never sent: all clients were still waiting for responses", o.NeverSent)
 	}
 	if s := r.Schedule; s != nil {
 		t.line("  offered %.6g/s, achieved %.6g/s; start delay p50 %s, p99 %s, max %s",
@@ -244,6 +244,11 @@ func (t *textWriter) slos(r Report) {
 	}
 	t.line("")
 	for _, s := range r.SLOs {
+		if r.tooFewFor(s) {
+			t.line("  SLO %s: UNKNOWN: %d operations are too few, it takes %d", s.Name, r.Latency.Count, minOpsForP99)
+			continue
+		}
+
 		verdict := "FAIL"
 		switch {
 		case !s.Asked:
