@@ -272,7 +272,7 @@ groups:
           summary: 'The API server waits long for etcd cluster {{ $labels.cluster }}.'
           description: >-
             One in a hundred requests for a single object from the API server of {{ $labels.cluster }} to etcd takes
-            {{ $value | humanizeDuration }} or longer.
+            about {{ $value | humanizeDuration }} or longer.
           resolved: 'The API server waited long for etcd cluster {{ $labels.cluster }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.cluster }}

@@ -449,25 +449,29 @@ groups:
     rules:
       # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
       # interval, 0.5 s half the election timeout. With less than one sync in ten
-      # seconds, the percentile would be a single sample.
+      # seconds, the percentile would be a single sample. A process that gets no CPU time
+      # measures slow syncs too, so the texts do not blame the disk.
+      #
+      # The value is the lower bound of the bucket that holds the percentile. etcd's buckets
+      # double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-            ) > 0.1
+            ) / 0.001)) - 1) >= 0.1
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
             The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
             sync.
-          resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow.'
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -479,10 +483,10 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-            ) > 0.5
+            ) / 0.001)) - 1) >= 0.5
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           unless on (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -509,14 +513,14 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
           description: >-
             {{ if $value -}}
             The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
             replaced. Expect leader elections and failed writes
             {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
-          resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -558,7 +562,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
           description: >-
-            The disk of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} stood still for more
+            A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} took more
             than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
             election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
@@ -571,10 +575,10 @@ groups:
       - alert: EtcdServerBackendCommitSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
-            ) > 0.25
+            ) / 0.001)) - 1) >= 0.25
             unless (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
@@ -583,35 +587,36 @@ groups:
           summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
             The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The heartbeat interval is 0.1 s. Each peer is probed twice a minute even
-      # without traffic, so no minimum rate is needed. For a removed peer the rate
-      # is 0 and the quantile NaN. One probe that hung for an hour disappears from
-      # the member's moving average (each probe weighs an eighth, one every 4 s)
-      # within four minutes and from the 5m range five minutes later, so a `for` of
-      # ten minutes ignores it.
+      # The heartbeat interval is 0.1 s. Each peer is probed even without traffic, so no minimum
+      # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
+      # the lower quartile is the median of those that measure the network. Only the lower bound of
+      # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
+      # One probe that hung for an hour disappears from the member's moving average (each probe
+      # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. The alert ends after those that it mutes.
       - alert: EtcdServerPeerRoundTripSlow
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
-            (
-              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
-              or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m]))
-            ) > 0.15
+            0.0001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+            ) / 0.0001)) - 1) >= 0.15
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "peer", "$1", "To", "(.*)"))
-        for: 10m
+        for: 6m
+        keep_firing_for: 6m
         labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
         annotations:
           summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
           description: >-
-            The 99th percentile round-trip time from {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} to the member with the ID {{ $labels.peer }} is {{ $value | humanizeDuration }}. The
-            heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the
+            member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which
+            the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -742,11 +747,13 @@ groups:
           sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
 
       # Less than one request per second is too little for a percentile. What etcd 3.7
-      # calls ReadonlyTxn is a Txn to gRPC.
+      # calls ReadonlyTxn is a Txn to gRPC. Its buckets are those of syncs, so the limit is held
+      # against the lower bound of such a bucket.
       - alert: EtcdServerGRPCRequestsSlow
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(
-            etcd_server:request_duration_seconds:p99 > 1
+            etcd_server:request_duration_seconds:p99
+            and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= 1
             and on (cluster, job, via, method) 1 <= (
               etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
               or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m

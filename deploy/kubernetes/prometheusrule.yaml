@@ -1344,11 +1344,17 @@ spec:
 
         # Per member, to tell one slow member from a slow cluster. A 99th percentile
         # of ten samples means nothing, so this needs 30 samples in five minutes.
+        # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
+        # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
         - alert: EtcdProbeLatencyHigh
           expr: >-
             etcd_monitor:probe_latency_seconds:p99
             > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
             and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
+            unless on (cluster, member, op) (
+              etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+              and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+            )
             unless on (cluster, member)
             max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
           for: 5m
@@ -1464,20 +1470,28 @@ spec:
               or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
             ) < 0.1
 
+        # The lower bound of the bucket that holds the percentile. etcd's buckets double from 1 ms,
+        # and interpolation would turn syncs of 65 ms into 127 ms.
+        - record: etcd_monitor:wal_fsync_seconds:p99_floor
+          expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+        - record: etcd_monitor:backend_commit_seconds:p99_floor
+          expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+
+        # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
         - alert: EtcdWALFsyncSlow
           expr: >-
-            etcd_monitor:wal_fsync_seconds:p99
-            > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+            etcd_monitor:wal_fsync_seconds:p99_floor
+            >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
           for: 10m
           labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow.'
+            summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-              {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+              above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
               {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
-            resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow.'
+            resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1488,15 +1502,15 @@ spec:
         # It stays if the disk gets so slow that too few syncs end for a percentile.
         - alert: EtcdWALFsyncSlow
           expr: >-
-            etcd_monitor:wal_fsync_seconds:p99
-            > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+            etcd_monitor:wal_fsync_seconds:p99_floor
+            >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             and on (cluster, member) (
               (
-                min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
-                > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-                and etcd_monitor:wal_fsync_seconds:p99 offset 4m
-                > on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-                or etcd_monitor:wal_fsync_seconds:p99 and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+                min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
+                >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+                and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
+                >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+                or etcd_monitor:wal_fsync_seconds:p99_floor and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
               )
               unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
               or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
@@ -1508,20 +1522,20 @@ spec:
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
             )
-            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
-            <= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99_floor
+            < on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           for: 1m
           labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is so slow that the cluster may lose its leader.'
+            summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
             description: >-
               {{ if $value -}}
               The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-              {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
+              above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
               {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
               {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
-            resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow enough to cause elections.'
+            resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1556,8 +1570,8 @@ spec:
         # A defragmentation counts as one long commit.
         - alert: EtcdBackendCommitSlow
           expr: >-
-            etcd_monitor:backend_commit_seconds:p99
-            > on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
+            etcd_monitor:backend_commit_seconds:p99_floor
+            >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
             unless on (cluster, member)
             max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
           for: 10m
@@ -1566,7 +1580,7 @@ spec:
             summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
               The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
-              {{ $value | humanizeDuration }}. Below 25ms is healthy.
+              above {{ $value | humanizeDuration }}. Below 25ms is healthy.
               {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
@@ -1575,25 +1589,27 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Members probe their peers even without traffic. For a removed peer the
-        # quantile is NaN, which never exceeds the limit. One probe that hung for an
-        # hour disappears from the member's moving average (each probe weighs an
-        # eighth, one every 4 s) within four minutes and from the 5m range five
-        # minutes later, so a `for` of ten minutes ignores it.
+        # Members probe their peers even without traffic. Half of the samples include setting up a
+        # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
+        # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
+        # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
+        # hour disappears from the member's moving average (each probe weighs an eighth, one every
+        # 4 s) within five minutes, which `for` outlasts. The alert ends after those that it mutes.
         - alert: EtcdPeerRoundTripSlow
           expr: >-
-            (
-              histogram_quantile(0.99, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-              or histogram_quantile(0.99, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-            ) > 0.15
-          for: 10m
+            0.0001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+              or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+            ) / 0.0001)) - 1) >= 0.15
+          for: 6m
+          keep_firing_for: 6m
           labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
           annotations:
             summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
             description: >-
-              The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }}
-              is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than
-              a round trip.
+              Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
+              {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by
+              default and must not be shorter than a round trip.
               {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
             resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
@@ -2579,7 +2595,7 @@ spec:
           expr: >-
             group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
               severity="warning",
-              code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+              code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
             }[3m]))
             unless on (cluster, code, member) (
               (

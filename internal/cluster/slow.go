@@ -1,5 +1,7 @@
 package cluster
 
+import "math"
+
 // quantileSamples is how many a 99th percentile needs. A slow member produces fewer, and this file
 // says what can be concluded from those.
 const quantileSamples = 100
@@ -38,4 +40,16 @@ func (i DigestIncrease) Longest() float64 {
 		lower, below = b.Upper, b.Count
 	}
 	return max(rest/max(float64(i.Count-below), 1), lower)
+}
+
+// firstSyncBucket is the lowest bound of etcd's histograms of syncs, in seconds. Each further one is twice as high.
+const firstSyncBucket = 0.001
+
+// SyncAtLeast returns the lower bound of the bucket that holds a quantile of syncs. The samples may lie
+// anywhere in that bucket, so only this bound can be held against a limit.
+func SyncAtLeast(quantile float64) float64 {
+	if quantile <= firstSyncBucket {
+		return 0
+	}
+	return firstSyncBucket * math.Exp2(math.Ceil(math.Log2(quantile/firstSyncBucket))-1)
 }

@@ -59,7 +59,7 @@ var nativeLimitSpecs = append(
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: positive,
-		doc: "Maximum 99th percentile round-trip time between members.",
+		doc: "Maximum time of most round trips between members.",
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: positive,

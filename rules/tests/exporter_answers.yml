@@ -171,13 +171,13 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3.15x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6.3x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
@@ -205,3 +205,20 @@ tests:
           - {value: 1, labels: '{cluster="prod",member="m4",op="read_serializable"}'}
           - {value: 1, labels: '{cluster="prod",member="m6",op="write"}'}
           - {value: 1, labels: '{cluster="prod",member="m7",op="write"}'}
+
+  # The interpolated percentile is 249 ms for m1 and 498 ms for m2.
+  - name: probes in the bucket of the limit raise no alert
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.15x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.5",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'count by (member) (ALERTS{alertname="EtcdProbeLatencyHigh"})', exp_samples: [{labels: '{member="m2"}', value: 1}]}

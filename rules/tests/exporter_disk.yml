@@ -18,8 +18,8 @@ tests:
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="1.024",instance="a:8080",job="etcd-monitor"}', values: '0+1000x60'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x60'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x60'}
-      # The same below the limits, and with only five per minute.
-      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",le="0.064",instance="a:8080",job="etcd-monitor"}', values: '0+98x60'}
+      # Syncs in the bucket of the limit, and slow ones of which there are only five per minute.
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",le="0.064",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",le="0.128",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
@@ -50,7 +50,7 @@ tests:
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.128",instance="a:8080",job="etcd-monitor"}', values: '0+90x60'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.128",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
@@ -79,19 +79,24 @@ tests:
   - name: slow round trips to one peer
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '0+13x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+3x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
+      # A fast network, on which a new connection takes half a second.
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.0008",instance="a:8080",job="etcd-monitor"}', values: '0+2x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+2x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.8192",instance="a:8080",job="etcd-monitor"}', values: '0+4x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+4x40'}
       # A peer that was removed.
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '13x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '15x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '15x40'}
     promql_expr_test:
-      - {eval_time: 10m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}', exp_samples: []}
-      - eval_time: 11m
+      - {eval_time: 6m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}', exp_samples: []}
+      - eval_time: 7m
         expr: ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing",cluster="prod",member="m1",peer="m2",severity="warning",origin="exporter",kind="peer_round_trip_slow",type="high_latency"}'}
@@ -107,7 +112,7 @@ tests:
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="3.2768",instance="a:8080",job="etcd-monitor"}', values: '0+2x10 20x3 22+2x65'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+2x80'}
     promql_expr_test:
-      - {eval_time: 6m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 13m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 14m30s, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow"}', exp_samples: []}
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow"}', exp_samples: []}
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}[40m])', exp_samples: []}

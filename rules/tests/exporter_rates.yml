@@ -14,9 +14,9 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.19x10'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.128x10'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.19x10'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.128x10'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
@@ -88,7 +88,7 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.19x10'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.128x10'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
@@ -149,19 +149,19 @@ tests:
   - name: round trips to peers
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8950+950x1'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+1000x5 5240+240x4'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8965+965x1'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+1000x5 5260+260x4'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="on",le="0.15",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="on",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="on",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+30x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '0+50x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2048",instance="b:8080",job="etcd-monitor"}', values: '0+10x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.4096",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
     promql_expr_test:
       - eval_time: 10m
@@ -179,7 +179,7 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.15x20'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.15x20'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.128x20'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}

@@ -48,17 +48,17 @@ tests:
   - name: round trips to a peer, at the limit and within the window
     interval: 1m
     input_series:
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="at",job="etcd",instance="1",To="aa",le="0.15"}', values: '0x30'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="at",job="etcd",instance="1",To="aa",le="0.2048"}', values: '0x30'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="at",job="etcd",instance="1",To="aa",le="+Inf"}', values: '0+60x30'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="above",job="etcd",instance="1",To="aa",le="0.16"}', values: '0x30'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="above",job="etcd",instance="1",To="aa",le="0.4096"}', values: '0x30'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="above",job="etcd",instance="1",To="aa",le="+Inf"}', values: '0+60x30'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="was slow",job="etcd",instance="1",To="aa",le="0.01"}', values: '0x20 60+60x9'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="was slow",job="etcd",instance="1",To="aa",le="1"}', values: '0x20 60+60x9'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="was slow",job="etcd",instance="1",To="aa",le="+Inf"}', values: '0+60x30'}
     promql_expr_test:
-      # Slow for 20 minutes, which counts for five more.
-      - {eval_time: 23m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}, {labels: '{cluster="was slow"}', value: 1}]}
-      - {eval_time: 27m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}]}
+      # Slow for 20 minutes, which counts for one more, and is kept for six.
+      - {eval_time: 27m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}, {labels: '{cluster="was slow"}', value: 1}]}
+      - {eval_time: 28m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}]}
 
   - name: if two scrapers disagree on a member, the slower value counts
     interval: 1m
@@ -75,12 +75,24 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, instance: "1", severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: The disk of member 1 of etcd cluster c is so slow that the cluster may lose its leader.
+              summary: Syncs to the disk of member 1 of etcd cluster c are so slow that the cluster may lose its leader.
               description: >-
-                The 99th percentile latency of WAL syncs on 1 of c is 2s. A leader that is blocked for that long gets
+                The 99th percentile latency of WAL syncs on 1 of c is above 1.024s. A leader that is blocked for that long gets
                 replaced. Expect leader elections and failed writes.
-              resolved: The disk of member 1 of etcd cluster c was slow enough to cause elections.
+              resolved: Syncs to the disk of member 1 of etcd cluster c were slow enough to cause elections.
               command: etcd-monitor diagnose
               run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
+
+  - name: requests in the bucket of the limit raise no alert
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="inside",job="etcd",instance="1",success="true",type="Put",le="0.512"}', values: '0x15'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="inside",job="etcd",instance="1",success="true",type="Put",le="1.024"}', values: '0+120x15'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="inside",job="etcd",instance="1",success="true",type="Put",le="+Inf"}', values: '0+120x15'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="above",job="etcd",instance="1",success="true",type="Put",le="1.024"}', values: '0x15'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="above",job="etcd",instance="1",success="true",type="Put",le="2.048"}', values: '0+120x15'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{cluster="above",job="etcd",instance="1",success="true",type="Put",le="+Inf"}', values: '0+120x15'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerGRPCRequestsSlow"})', exp_samples: [{labels: '{cluster="above"}', value: 1}]}

@@ -4,27 +4,27 @@ group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-request
 evaluation_interval: 30s
 
 tests:
-  - name: syncs of 110 ms warn after ten minutes; 100 ms, or only a few syncs, do not
+  - name: syncs above 128 ms warn after ten minutes; those in the bucket of the limit, or only a few syncs, do not
     interval: 30s
     input_series:
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.1"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.1"}', values: '0+98.5x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.12"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.12"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.128"}', values: '0+98x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.128"}', values: '0+98.5x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.256"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.256"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.1"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.12"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.128"}', values: '0+98x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.256"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.1:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.078"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.12"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.064"}', values: '0x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.128"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.9:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.1"}', values: '0+2.45x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.12"}', values: '0+2.5x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.128"}', values: '0+2.45x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.256"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="+Inf"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.8:2379",job="east"}', values: '0+2.5x60'}
     promql_expr_test:
@@ -40,48 +40,48 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: The disk of member 10.0.0.1:2379 of etcd cluster east is slow.
+              summary: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                The 99th percentile latency of WAL syncs on 10.0.0.1:2379 of east is 110ms. Below 10ms is healthy.
+                The 99th percentile latency of WAL syncs on 10.0.0.1:2379 of east is above 128ms. Below 10ms is healthy.
                 Every write waits for a sync.
-              resolved: The disk of member 10.0.0.1:2379 of etcd cluster east was slow.
+              resolved: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east were slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: The disk of member m1 of etcd cluster prod is slow.
+              summary: Syncs to the disk of member m1 of etcd cluster prod are slow.
               description: >-
-                The 99th percentile latency of WAL syncs on m1 of prod is 110ms. Below 10ms is healthy. Every write
+                The 99th percentile latency of WAL syncs on m1 of prod is above 128ms. Below 10ms is healthy. Every write
                 waits for a sync.
-              resolved: The disk of member m1 of etcd cluster prod was slow.
+              resolved: Syncs to the disk of member m1 of etcd cluster prod were slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
-  - name: syncs of 510 ms page after five minutes; 500 ms, or only a few syncs, do not
+  - name: syncs above 512 ms page after five minutes; those in the bucket of the limit, or only a few syncs, do not
     interval: 30s
     input_series:
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.5"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.5"}', values: '0+98.5x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.52"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.52"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.512"}', values: '0+98x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.512"}', values: '0+98.5x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="1.024"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="1.024"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.5"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.52"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.512"}', values: '0+98x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="1.024"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.1:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.47"}', values: '0+98x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.52"}', values: '0+100x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.256"}', values: '0x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.512"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.9:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.5"}', values: '0+2.45x60'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.52"}', values: '0+2.5x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.512"}', values: '0+2.45x60'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="1.024"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="+Inf"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="10.0.0.8:2379",job="east"}', values: '0+2.5x60'}
     promql_expr_test:
@@ -92,27 +92,27 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",cluster="prod",instance="prod/m1",member="m1",pod="etcd-1",via="proxy",severity="critical",origin="native",kind="wal_fsync_slow",type="high_latency"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",cluster="east",instance="10.0.0.1:2379",severity="critical",origin="native",kind="wal_fsync_slow",type="high_latency"}'}
 
-  - name: commits of 260 ms warn after ten minutes; 250 ms, or only a few commits, do not
+  - name: commits above 256 ms warn after ten minutes; those in the bucket of the limit, or only a few commits, do not
     interval: 30s
     input_series:
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.25"}', values: '0+98x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.25"}', values: '0+98.5x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.27"}', values: '0+100x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.27"}', values: '0+100x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.256"}', values: '0+98x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.256"}', values: '0+98.5x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="0.512"}', values: '0+100x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="0.512"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy"}', values: '0+100x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.25"}', values: '0+98x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.27"}', values: '0+100x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.256"}', values: '0+98x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="0.512"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.1:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_count{instance="10.0.0.1:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.22"}', values: '0+98x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.27"}', values: '0+100x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.128"}', values: '0x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="0.256"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.9:2379",job="east",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_count{instance="10.0.0.9:2379",job="east"}', values: '0+100x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.25"}', values: '0+2.45x60'}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.27"}', values: '0+2.5x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.256"}', values: '0+2.45x60'}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="0.512"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="10.0.0.8:2379",job="east",le="+Inf"}', values: '0+2.5x60'}
       - {series: 'etcd_disk_backend_commit_duration_seconds_count{instance="10.0.0.8:2379",job="east"}', values: '0+2.5x60'}
     promql_expr_test:
@@ -130,7 +130,7 @@ tests:
             exp_annotations:
               summary: Database commits on member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                The 99th percentile latency of database commits on 10.0.0.1:2379 of east is 260ms. Below 25ms is
+                The 99th percentile latency of database commits on 10.0.0.1:2379 of east is above 256ms. Below 25ms is
                 healthy.
               resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -140,7 +140,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
             exp_annotations:
               summary: Database commits on member m1 of etcd cluster prod are slow.
-              description: The 99th percentile latency of database commits on m1 of prod is 260ms. Below 25ms is healthy.
+              description: The 99th percentile latency of database commits on m1 of prod is above 256ms. Below 25ms is healthy.
               resolved: Database commits on member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root
@@ -157,49 +157,54 @@ tests:
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="3.2768"}', values: '0+2x10 20x3 22+2x65'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="+Inf"}', values: '0+2x80'}
     promql_expr_test:
-      - {eval_time: 5m30s, expr: 'count(ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 13m30s, expr: 'count(ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 14m30s, expr: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow"}', exp_samples: []}
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow"}', exp_samples: []}
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"}[40m])', exp_samples: []}
 
-  - name: round trips of 160 ms to a peer warn after ten minutes; 150 ms, or a removed peer, do not
+  - name: slow round trips warn; those in the bucket of the limit, slow new connections, or a removed peer do not
     interval: 30s
     input_series:
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb",le="0.15"}', values: '0+98x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb",le="0.15"}', values: '0+98.5x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb",le="0.17"}', values: '0+100x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb",le="0.17"}', values: '0+100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb",le="0.2048"}', values: '0+24x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb",le="0.2048"}', values: '0+20x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb",le="0.4096"}', values: '0+100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb",le="0.4096"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy",To="bb"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="b",via="proxy",To="bb"}', values: '0+100x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="0.15"}', values: '0+98x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="0.17"}', values: '0+100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="0.2048"}', values: '0+24x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="0.4096"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="bb",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{instance="10.0.0.1:2379",job="east",To="bb"}', values: '0+100x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="cc",le="0.128"}', values: '0+98x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="cc",le="0.17"}', values: '0+100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="cc",le="0.1024"}', values: '0x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="cc",le="0.2048"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="cc",le="+Inf"}', values: '0+100x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_count{instance="10.0.0.1:2379",job="east",To="cc"}', values: '0+100x60'}
-      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="dd",le="0.15"}', values: '50x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="dd",le="0.2048"}', values: '50x60'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="dd",le="+Inf"}', values: '100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="ee",le="0.0008"}', values: '0+26x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="ee",le="0.4096"}', values: '0+26x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="ee",le="0.8192"}', values: '0+100x60'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="10.0.0.1:2379",job="east",To="ee",le="+Inf"}', values: '0+100x60'}
     promql_expr_test:
-      - {eval_time: 10m, expr: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing",severity="warning"}', exp_samples: []}
-      - eval_time: 10m30s
+      - {eval_time: 6m, expr: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing",severity="warning"}', exp_samples: []}
+      - eval_time: 6m30s
         expr: ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing",cluster="prod",instance="prod/m1",member="m1",pod="etcd-1",via="proxy",peer="bb",severity="warning",origin="native",kind="peer_round_trip_slow",type="high_latency"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing",cluster="east",instance="10.0.0.1:2379",peer="bb",severity="warning",origin="native",kind="peer_round_trip_slow",type="high_latency"}'}
     alert_rule_test:
       - alertname: EtcdServerPeerRoundTripSlow
-        eval_time: 10m30s
+        eval_time: 6m30s
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", peer: "bb", severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
             exp_annotations:
               summary: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb is slow.
               description: >-
-                The 99th percentile round-trip time from 10.0.0.1:2379 of east to the member with the ID bb is 160ms.
-                The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+                Most round trips from 10.0.0.1:2379 of east to the member with the ID bb take more than 204.8ms,
+                with the time in which the peer responds. The heartbeat interval is 100ms by default and
+                must not be shorter than a round trip.
               resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -209,8 +214,9 @@ tests:
             exp_annotations:
               summary: The network from member m1 of etcd cluster prod to its peer bb is slow.
               description: >-
-                The 99th percentile round-trip time from m1 of prod to the member with the ID bb is 160ms. The
-                heartbeat interval is 100ms by default and must not be shorter than a round trip.
+                Most round trips from m1 of prod to the member with the ID bb take more than 204.8ms,
+                with the time in which the peer responds. The heartbeat interval is 100ms by default and
+                must not be shorter than a round trip.
               resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root

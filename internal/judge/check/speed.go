@@ -38,7 +38,7 @@ const (
 	degradedAfterStall = 5 * time.Minute
 )
 
-var fewSyncsLimit = fmt.Sprintf("With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
+var fewSyncsLimit = fmt.Sprintf("The limit is rounded up to a bound of etcd's buckets. With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
 
 var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
@@ -90,16 +90,16 @@ const (
 	showCPU  = "vmstat 1 5"
 )
 
+// findSlowSyncs does not blame the disk, because a process that gets no CPU time measures slow syncs too.
 func findSlowSyncs(s *search, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
 	slow := func(id ID, severity cluster.Severity, threshold, what string, p99 cluster.Opt[float64], few cluster.DigestIncrease) bool {
-		seconds, known := p99.Get()
-		limit := s.limit(threshold)
+		least, limit := cluster.SyncAtLeast(p99.Or(0)), s.limit(threshold)
 		switch above := few.Above(limit); {
-		case known && s.exceeds(seconds, threshold):
-			s.add(id, severity, m.Label, "The disk of member %s is slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(seconds))
+		case limit > 0 && least >= limit:
+			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
 		case limit > 0 && (above >= manySamples || above >= fewSamples && 2*uint64(above) >= few.Count):
-			s.add(id, severity, m.Label, "The disk of member %s is slow: %d of its last %d %s took longer than %s.",
+			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: %d of its last %d %s took longer than %s.",
 				m.Label, above, few.Count, what, display.Seconds(limit))
 		default:
 			return false
@@ -114,9 +114,10 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		return
 	}
 
-	if p99, known := s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Get(); known && s.exceeds(p99, config.ThresholdWALFsyncWarning) {
-		s.add(DiskWasSlow, cluster.Info, m.Label, "The disk of member %s has been slow: since it started, 1 in 100 WAL fsyncs took %s or longer, "+
-			"and etcd recommends at most 10 ms. Too little was written just now to tell whether it still is.", m.Label, display.Seconds(p99))
+	least := cluster.SyncAtLeast(s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Or(0))
+	if limit := s.limit(config.ThresholdWALFsyncWarning); limit > 0 && least >= limit {
+		s.add(DiskWasSlow, cluster.Info, m.Label, "Syncs to the disk of member %s have been slow: since it started, 1 in 100 WAL fsyncs took %s or longer, "+
+			"and etcd recommends at most 10 ms. Too little was written just now to tell whether they still are.", m.Label, display.Seconds(least))
 	}
 }
 

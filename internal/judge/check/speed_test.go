@@ -30,21 +30,21 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 	}
 
 	expect(t, check.Speed, []found{
-		{name: "fsyncs of 99 ms", cluster: p99(0.099, 0.001)},
-		{name: "fsyncs of 100 ms", cluster: p99(0.1, 0.001)},
-		{name: "fsyncs of 101 ms", cluster: p99(0.101, 0.001), want: "warning wal_fsync_slow m2"},
-		{name: "fsyncs of 500 ms", cluster: p99(0.5, 0.001), want: "warning wal_fsync_slow m2"},
-		{name: "fsyncs of 501 ms", cluster: p99(0.501, 0.001), want: "critical wal_fsync_slow m2"},
-		{name: "commits of 250 ms", cluster: p99(0.001, 0.25)},
-		{name: "commits of 251 ms", cluster: p99(0.001, 0.251), want: "warning backend_commit_slow m2"},
+		// An estimate of 127 ms also results from fsyncs of 65 ms.
+		{name: "fsyncs in the bucket of the limit", cluster: p99(0.128, 0.001)},
+		{name: "fsyncs of 129 ms", cluster: p99(0.129, 0.001), want: "warning wal_fsync_slow m2"},
+		{name: "fsyncs of 512 ms", cluster: p99(0.512, 0.001), want: "warning wal_fsync_slow m2"},
+		{name: "fsyncs of 513 ms", cluster: p99(0.513, 0.001), want: "critical wal_fsync_slow m2"},
+		{name: "commits of 256 ms", cluster: p99(0.001, 0.256)},
+		{name: "commits of 257 ms", cluster: p99(0.001, 0.257), want: "warning backend_commit_slow m2"},
 
 		{name: "2 slow fsyncs of 2", cluster: few(2, 2)},
 		{name: "3 slow fsyncs of 7", cluster: few(3, 7)},
 		{name: "3 slow fsyncs of 6", cluster: few(3, 6), want: "warning wal_fsync_slow m2"},
 		{name: "9 slow fsyncs of 99", cluster: few(9, 99)},
 		{name: "10 slow fsyncs of 99", cluster: few(10, 99), want: "warning wal_fsync_slow m2"},
-		{name: "fsyncs of 99 ms since the start", cluster: sinceStart(0.099)},
-		{name: "fsyncs of 101 ms since the start", cluster: sinceStart(0.101), want: "info disk_was_slow m2"},
+		{name: "fsyncs of 128 ms since the start", cluster: sinceStart(0.128)},
+		{name: "fsyncs of 256 ms since the start", cluster: sinceStart(0.256), want: "info disk_was_slow m2"},
 
 		{name: "10 reads of 200 ms", cluster: reads(10, 0.2)},
 		{name: "10 reads of 201 ms", cluster: reads(10, 0.201), want: "warning reads_slow m2"},

@@ -77,8 +77,8 @@ func Compacted(ago time.Duration) Cluster {
 	})
 }
 
-// SlowP99 is the 99th percentile of SlowSyncs, in seconds.
-const SlowP99 = 0.384
+// SlowP99 is what the 99th percentile of SlowSyncs certainly exceeds, in seconds.
+const SlowP99 = 0.256
 
 func slowHistogram(name string) cluster.DigestHistogram {
 	return cluster.DigestHistogram{Name: name, Count: 1000, Sum: 10, Buckets: []cluster.DigestBucket{

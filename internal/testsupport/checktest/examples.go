@@ -81,12 +81,12 @@ var Examples = []Example{
 	{check.Maintenance, Three().SlowFor(0, cause.Maintenance, "m2", "Member m2 is being defragmented."), "defragmented"},
 	{check.CauseUnknown, Three().SlowFor(0, cause.Unknown, "", "The cause is unknown."), "Reads timed out. The cause is unknown."},
 
-	{check.WALFsyncSlow, SlowSyncs(cluster.DigestWALFsync), "1 in 100 WAL fsyncs takes 384 ms or longer"},
-	{check.BackendCommitSlow, SlowSyncs(cluster.DigestBackendCommit), "1 in 100 backend commits takes 384 ms or longer"},
+	{check.WALFsyncSlow, SlowSyncs(cluster.DigestWALFsync), "1 in 100 WAL fsyncs takes 256 ms or longer"},
+	{check.BackendCommitSlow, SlowSyncs(cluster.DigestBackendCommit), "1 in 100 backend commits takes 256 ms or longer"},
 	{check.MemberStallsRepeatedly, Three().With(Stalled(cluster.StallDisk, 1200*time.Millisecond, 900, 600, 400)), "stalled 3 times in the last hour"},
 	{check.MemberStalled, Three().With(Stalled(cluster.StallDisk, 6*time.Second, 1)), "Member m2 recently stalled for about 6.0 s."},
 	{check.ReadsSlow, Three().With(ReadsTake(5, 0.37, "m2")), "at least half take 370 ms or longer, and the limit is 100 ms"},
-	{check.DiskWasSlow, Three().Metrics(2, nil, slowHistogram(cluster.DigestWALFsync)), "since it started, 1 in 100 WAL fsyncs took 384 ms"},
+	{check.DiskWasSlow, Three().Metrics(2, nil, slowHistogram(cluster.DigestWALFsync)), "since it started, 1 in 100 WAL fsyncs took 256 ms"},
 
 	{check.MemoryBeyondDatabase, Of(Holds(GiB/64)).Metrics(1, values{cluster.DigestResidentMemory: GiB}), "1.0 GiB of memory for a database of 16.0 MiB"},
 

@@ -889,7 +889,10 @@ groups:
           quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - alert: EtcdProbeLatencyHigh
         expr: |-
-          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member, op«keep:, LABEL») (
+            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+            and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+          ) unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -961,16 +964,22 @@ groups:
             max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
             or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
+      - record: etcd_monitor:wal_fsync_seconds:p99_floor
+        expr: |-
+          0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+      - record: etcd_monitor:backend_commit_seconds:p99_floor
+        expr: |-
+          0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
       - alert: EtcdWALFsyncSlow
         expr: |-
-          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+          etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
         for: 10m
         labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow.'
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
-          resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow.'
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -978,13 +987,13 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdWALFsyncSlow
         expr: |-
-          etcd_monitor:wal_fsync_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} and on («cluster:», member«keep:, LABEL») (
+          etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} and on («cluster:», member«keep:, LABEL») (
             (
-              min_over_time(etcd_monitor:wal_fsync_seconds:p99[4m])
-              > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              and etcd_monitor:wal_fsync_seconds:p99 offset 4m
-              > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              or etcd_monitor:wal_fsync_seconds:p99 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
+              >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
+              >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              or etcd_monitor:wal_fsync_seconds:p99_floor and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
             )
             unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
             or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
@@ -993,14 +1002,14 @@ groups:
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
-          ) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99 <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+          ) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99_floor < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are so slow that the cluster may lose its leader.'
           description: >-
-            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
-          resolved: 'The disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
+            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='wal_fsync_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to cause elections.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1029,13 +1038,13 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdBackendCommitSlow
         expr: |-
-          etcd_monitor:backend_commit_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          etcd_monitor:backend_commit_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
         for: 10m
         labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
         annotations:
           summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='backend_commit_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1044,16 +1053,17 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdPeerRoundTripSlow
         expr: |-
-          (
-            histogram_quantile(0.99, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) > 0.15
-        for: 10m
+          0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) >= 0.15
+        for: 6m
+        keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
         annotations:
           summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.«cluster:» }} is slow.'
           description: >-
-            The 99th percentile round-trip time from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.«cluster:» }} take more than {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='peer_round_trip_slow',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1830,7 +1840,7 @@ groups:
         expr: |-
           group by («cluster:», code, member«keep:, LABEL») (last_over_time(etcd_monitor_cluster_finding{
             severity="warning",
-            code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+            code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
           }[3m])) unless on («cluster:», code, member«keep:, LABEL») (
             (
               last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])

@@ -292,19 +292,19 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) > «limit:wal_fsync_p99_seconds_warning=0.1»
+            ) / 0.001)) - 1) >= «limit:wal_fsync_p99_seconds_warning=0.1»
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is slow.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a sync.
-          resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow.'
+            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a sync.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -313,10 +313,10 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) > «limit:wal_fsync_p99_seconds_critical=0.5»
+            ) / 0.001)) - 1) >= «limit:wal_fsync_p99_seconds_critical=0.5»
             unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
@@ -336,10 +336,10 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are so slow that the cluster may lose its leader.'
           description: >-
-            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
-          resolved: 'The disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow enough to cause elections.'
+            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -373,7 +373,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} stalls repeatedly.'
           description: >-
-            The disk of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} stood still for more than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election.
+            A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} took more than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -383,10 +383,10 @@ groups:
       - alert: EtcdServerBackendCommitSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            (
+            0.001 * 2 ^ (ceil(log2((
               histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
               or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) > «limit:backend_commit_p99_seconds=0.25»
+            ) / 0.001)) - 1) >= «limit:backend_commit_p99_seconds=0.25»
             unless (rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
@@ -394,7 +394,7 @@ groups:
         annotations:
           summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -404,17 +404,18 @@ groups:
       - alert: EtcdServerPeerRoundTripSlow
         expr: |-
           max by («cluster:», via, instance, pod, member, peer«keep:, LABEL») (label_replace(label_replace(label_join(
-            (
-              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
-              or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
-            ) > «limit:peer_round_trip_p99_seconds=0.15»
+            0.0001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
+            ) / 0.0001)) - 1) >= «limit:peer_round_trip_p99_seconds=0.15»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"), "peer", "$1", "To", "(.*)"))
-        for: 10m
+        for: 6m
+        keep_firing_for: 6m
         labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
         annotations:
           summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} is slow.'
           description: >-
-            The 99th percentile round-trip time from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} is {{ $value | humanizeDuration }}. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -514,7 +515,8 @@ groups:
       - alert: EtcdServerGRPCRequestsSlow
         expr: |-
           max by («cluster:», via, method«keep:, LABEL») (label_replace(label_join(
-            etcd_server:request_duration_seconds:p99 > «limit:request_p99_seconds=1»
+            etcd_server:request_duration_seconds:p99
+            and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= «limit:request_p99_seconds=1»
             and on («cluster:», job, via, method«keep:, LABEL») 1 <= (
               etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
               or on («cluster:», job, via, method«keep:, LABEL») etcd_server:grpc_method_requests:rate5m
