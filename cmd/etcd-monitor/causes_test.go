@@ -55,6 +55,81 @@ func TestSoakCauses(t *testing.T) {
 	}
 }
 
+// The other loads are in TestSoakLoads.
+func TestLoginsAreNoOtherCause(t *testing.T) {
+	suite.Alone(t)
+	namesNoFalseCause(t, incident.Loads[0], "", 1)
+}
+
+// TestSoakLoads puts each load that no cause describes on one member and on three.
+func TestSoakLoads(t *testing.T) {
+	suite.Soak(t, "takes ten minutes on an idle machine")
+
+	for _, load := range incident.Loads {
+		for _, members := range []int{1, 3} {
+			t.Run(fmt.Sprintf("3.7/%s-%d", load.Name, members), func(t *testing.T) { namesNoFalseCause(t, load, "", members) })
+			t.Run(fmt.Sprintf("3.5/%s-%d", load.Name, members), func(t *testing.T) { namesNoFalseCause(t, load, etcdtest.Binary(t, "3.5"), members) })
+		}
+	}
+}
+
+// namesNoFalseCause holds every cause that diagnose and explain name against the load.
+func namesNoFalseCause(t *testing.T, load incident.Load, binary string, members int) {
+	t.Helper()
+	c, begin := load.Start(t, binary, members)
+	password := filepath.Join(t.TempDir(), "password")
+	etcdtest.OK(t, os.WriteFile(password, []byte(incident.Password), 0o600))
+
+	logged := logSizes(t, c)
+	stop := begin()
+	report := diagnosed(t, c, "--username=root", "--password-file="+password)
+	stop()
+
+	shown := ""
+	for _, found := range report.Causes {
+		t.Logf("%s %s %q", found.Symptom, found.Text, found.Figures)
+		shown += strings.Join(found.Figures, "\n")
+		if !load.Allows(found.Kind) {
+			t.Errorf("diagnose names %s", causeOn(found.Kind, found.Member))
+		}
+	}
+	if measured := strings.Contains(shown, "busiest methods"); measured && !strings.Contains(shown, load.Method) {
+		t.Errorf("diagnose does not show %s", load.Method)
+	}
+
+	for _, found := range explained(t, keepLogs(t, c, logged, []string{load.Name})).Findings {
+		if kind := cause.Kind(found.Kind); slices.Contains(incident.Kinds, kind) && !load.Allows(kind) {
+			t.Errorf("explain names %s", causeOn(kind, found.Member))
+		}
+	}
+}
+
+func diagnosed(t *testing.T, c *etcdtest.Cluster, flags ...string) diagnose.Report {
+	t.Helper()
+	var out, errs bytes.Buffer
+	runContext(t.Context(), append([]string{"diagnose", "--format=json", "--endpoints=" + strings.Join(c.Endpoints(), ",")}, flags...), &out, &errs)
+
+	var reports struct{ Clusters []diagnose.Report }
+	if err := json.Unmarshal(out.Bytes(), &reports); err != nil {
+		t.Fatalf("%v: %s", err, &errs)
+	}
+	return reports.Clusters[0]
+}
+
+func explained(t *testing.T, files []string) (report logs.Report) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	runContext(t.Context(), append([]string{"explain", "--format=json"}, files...), &out, &errs)
+	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
+		t.Fatalf("%v: %s", err, &errs)
+	}
+
+	for _, found := range report.Findings {
+		t.Logf("explain: %s %q", found.Text, found.Figures)
+	}
+	return report
+}
+
 // findsCauses stages causes, and checks that diagnose and explain name exactly those, each on its member.
 func findsCauses(t *testing.T, binary string, causes ...staged) {
 	t.Helper()
@@ -79,24 +154,19 @@ func findsCauses(t *testing.T, binary string, causes ...staged) {
 	}
 	slices.Sort(want)
 
-	var out, errs bytes.Buffer
-	runContext(t.Context(), []string{"diagnose", "--format=json", "--endpoints=" + strings.Join(c.Endpoints(), ",")}, &out, &errs)
+	report := diagnosed(t, c)
 	for _, stop := range stops {
 		stop()
 	}
 	explainsCauses(t, keepLogs(t, c, logged, want), want)
 
-	var reports struct{ Clusters []diagnose.Report }
-	if err := json.Unmarshal(out.Bytes(), &reports); err != nil {
-		t.Fatalf("%v: %s", err, &errs)
-	}
 	var got []string
-	for _, found := range reports.Clusters[0].Causes {
+	for _, found := range report.Causes {
 		t.Logf("%s %s %q", found.Symptom, found.Text, found.Figures)
 		got = append(got, causeOn(found.Kind, found.Member))
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
-		t.Errorf("diagnose names %q, want %q; the health is: %s", got, want, reports.Clusters[0].Summary)
+		t.Errorf("diagnose names %q, want %q; the health is: %s", got, want, report.Summary)
 	}
 }
 
@@ -104,16 +174,10 @@ func findsCauses(t *testing.T, binary string, causes ...staged) {
 // a lack of CPU time, which a log rarely shows.
 func explainsCauses(t *testing.T, files, want []string) {
 	t.Helper()
-	var out, errs bytes.Buffer
-	runContext(t.Context(), append([]string{"explain", "--format=json"}, files...), &out, &errs)
-	var report logs.Report
-	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
-		t.Fatalf("%v: %s", err, &errs)
-	}
+	report := explained(t, files)
 
 	var got []string
 	for _, found := range report.Findings {
-		t.Logf("explain: %s %q", found.Text, found.Figures)
 		if kind := cause.Kind(found.Kind); kind != cause.Unknown {
 			got = append(got, causeOn(kind, found.Member))
 		}

@@ -2,12 +2,13 @@
 // and the same evidence always gives the same answer.
 //
 // Almost every fault shows in almost every figure. A slow disk holds up reads, a process that
-// gets no CPU time measures slow syncs, and a defragmentation looks like both. Each cause has a
-// file with its rule, and Find decides which findings are only consequences of others.
+// gets no CPU time measures slow syncs, and a defragmentation looks like both. So each cause
+// has a file with its signs, and each sign states what must be seen and what rules it out.
 package cause
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -40,43 +41,84 @@ type Finding struct {
 type Verdict struct {
 	At       time.Time // the end of the period that was examined
 	Symptom  string    // a sentence on what was noticed
-	Findings []Finding // the most probable first; at least one, whose kind may be Unknown
+	Findings []Finding // at least one, whose kind may be Unknown
 }
 
 // Named reports whether the cause is known.
 func (v Verdict) Named() bool { return v.Findings[0].Kind != Unknown }
 
-// Find returns the causes that the evidence shows, the most probable first. It returns none
-// if nothing is unusual.
+// sign is one way in which the measurements of a member show a cause.
+//
+// A sign may be ruled out by another that produces the same figures. Two signs cannot rule each
+// other out, because the compiler rejects variables that depend on each other.
+type sign struct {
+	kind   Kind
+	seen   condition   // the evidence of its own
+	unless []condition // each of these rules it out
+	// describe returns the finding without its kind.
+	describe func(suspect) Finding
+}
+
+// condition asks something about a member. It is false if its figures are unknown.
+type condition func(suspect) bool
+
+// suspect is a member under examination, in its cluster.
+type suspect struct {
+	Member
+
+	load    Load // everything in it is unknown if the member's metrics were not read
+	cluster Evidence
+}
+
+func (e Evidence) suspect(m Member) suspect { return suspect{Member: m, load: m.load(), cluster: e} }
+
+// holds reports whether the sign is seen on a member, and nothing rules it out.
+func (g sign) holds(s suspect) bool { return g.seen(s) && !anyOf(g.unless...)(s) }
+
+func anyOf(conditions ...condition) condition {
+	return func(s suspect) bool { return slices.ContainsFunc(conditions, func(c condition) bool { return c(s) }) }
+}
+
+// signs are in the order in which they are reported, which decides nothing else.
+var signs = []sign{
+	defragmenting, longMaintenance, backup,
+	slowDisk, stoppedDisk, hangingDisk, slowSyncPercentile, syncSpikes, saturatedDisk,
+	largeResponses, longReads, costlyReads,
+	starvedProcess, saturatedCPU,
+	writeFlood,
+	cutOff, distantQuorum, distantFollower, distantFromMonitor,
+}
+
+// Find returns all causes that the evidence shows, each once for a member. It returns none if
+// no sign holds.
 func Find(e Evidence) []Finding {
-	var found findings
+	members := worstFirst(e.Members, func(m Member) float64 { return m.Linearizable.P90 })
 
-	// The order matters: each rule may decline to name what an earlier finding explains.
-	for _, rule := range []func(Evidence, findings) []Finding{maintenance, slowDisks, largeReads, starvedProcesses, writeFlood, network} {
-		found = append(found, rule(e, found)...)
-	}
+	var found []Finding
+	for _, g := range signs {
+		for _, m := range members {
+			s := e.suspect(m)
+			if !g.holds(s) {
+				continue
+			}
 
-	// Any of those causes, except the network, also produces the figures that these rules look for.
-	if found.has(Maintenance, Disk, LargeReads, CPU, Writes) {
-		return found
-	}
-	for _, rule := range []func(Evidence) []Finding{saturatedCPUs, busyDisks, slowPeers, snapshots} {
-		found = append(found, rule(e)...)
+			f := g.describe(s)
+			f.Kind = g.kind
+			if !slices.ContainsFunc(found, f.sameCause) {
+				found = append(found, f)
+			}
+		}
 	}
 	return found
 }
 
-// findings are the causes that have been found so far.
-type findings []Finding
-
-// has reports whether a cause of one of these kinds was found anywhere.
-func (all findings) has(kinds ...Kind) bool {
-	return slices.ContainsFunc(all, func(f Finding) bool { return slices.Contains(kinds, f.Kind) })
+func (f Finding) sameCause(other Finding) bool {
+	return f.Kind == other.Kind && f.Member == other.Member && f.FromMonitor == other.FromMonitor
 }
 
-// on reports whether a cause of one of these kinds was found on that member.
-func (all findings) on(member string, kinds ...Kind) bool {
-	return slices.ContainsFunc(all, func(f Finding) bool { return f.Member == member && slices.Contains(kinds, f.Kind) })
+// finding returns a finding on the member.
+func (m Member) finding(figures []string, format string, args ...any) Finding {
+	return Finding{Member: m.Label, Text: fmt.Sprintf(format, args...), Figures: figures}
 }
 
 // worstFirst returns the members in descending order of a figure.

@@ -51,6 +51,7 @@ func judgeScene(change func(*scene)) (Verdict, bool) {
 	loads := make([]Load, 3)
 	for i, label := range []string{"a", "b", "c"} {
 		loads[i] = Load{
+			Period: 20, Keys: cluster.Known(5e4), Watchers: cluster.Known(1e3),
 			Fsyncs: syncs(400, 2*ms), Commits: syncs(150, 4*ms), CPU: cluster.Known(0.05), Cores: cluster.Known(4.0),
 			Proposals: cluster.Known(20.0), Puts: cluster.Known(20.0), WrittenBytes: cluster.Known(2e4), Ranges: cluster.Known(20.0),
 			SentBytes: cluster.Known(1e5), WatchEvents: cluster.Known(20.0), SlowRequests: cluster.Known(0.0),
@@ -78,7 +79,7 @@ func (s *scene) allSlow() {
 	}
 }
 
-func slowDisk(m *Member, l *Load) {
+func slowedDisk(m *Member, l *Load) {
 	l.Fsyncs, l.Commits = syncs(120, 150*ms), syncs(50, 300*ms)
 	m.Serializable, m.Linearizable = probes(5, ms, 15, 200*ms), probes(20, 500*ms)
 }
@@ -86,6 +87,20 @@ func slowDisk(m *Member, l *Load) {
 func throttled(m *Member, l *Load) {
 	l.Fsyncs, l.Commits = syncs(200, 2*ms, 60, 150*ms), syncs(60, 4*ms, 40, 150*ms)
 	m.Serializable, m.Linearizable = probes(3, ms, 17, 110*ms), probes(20, 200*ms)
+}
+
+// logins keep the only core of a member busy.
+func logins(m *Member, l *Load) {
+	l.CPU, l.Cores, l.SlowRequests = cluster.Known(0.98), cluster.Known(1.0), cluster.Known(30.0)
+	l.Calls = []cluster.Rate{{Name: "KV/Range", PerSecond: 20}, {Name: "Auth/Authenticate", PerSecond: 15}}
+	m.Serializable, m.Linearizable = probes(2, 10*ms, 18, 60*ms), probes(20, 300*ms)
+}
+
+// busy gives the cluster many small writes, which it can take.
+func busy(s *scene) {
+	for _, l := range []*Load{s.la, s.lb, s.lc} {
+		l.Proposals, l.Puts, l.WrittenBytes = cluster.Known(1500.0), cluster.Known(1500.0), cluster.Known(5e5)
+	}
 }
 
 func flood(s *scene) {
@@ -101,19 +116,20 @@ func TestJudge(t *testing.T) {
 		change func(*scene)
 		want   string // the findings, as kind:member
 		says   string
+		figure string
 	}{
 		{name: "at rest", change: func(*scene) {}},
 		{name: "a high load that is served quickly", change: func(s *scene) { s.la.Proposals, s.la.SentBytes = cluster.Known(5e3), cluster.Known(1e8) }},
 		{name: "a member that is down is not slow", change: func(s *scene) { *s.c = Member{Label: "c", Down: true, Serializable: Probes{TimedOut: 9}} }},
 
-		{name: "slow disk of a follower", want: "disk:b", says: "150 ms on average", change: func(s *scene) { slowDisk(s.b, s.lb) }},
-		{name: "slow disk of the leader is not the network", want: "disk:a", change: func(s *scene) { s.allSlow(); slowDisk(s.a, s.la) }},
-		{name: "slow disks of both followers", want: "disk:b disk:c", change: func(s *scene) { s.allSlow(); slowDisk(s.b, s.lb); slowDisk(s.c, s.lc) }},
+		{name: "slow disk of a follower", want: "disk:b", says: "150 ms on average", change: func(s *scene) { slowedDisk(s.b, s.lb) }},
+		{name: "slow disk of the leader is not the network", want: "disk:a", change: func(s *scene) { s.allSlow(); slowedDisk(s.a, s.la) }},
+		{name: "slow disks of both followers", want: "disk:b disk:c", change: func(s *scene) { s.allSlow(); slowedDisk(s.b, s.lb); slowedDisk(s.c, s.lc) }},
 		{name: "one long fsync", want: "disk:a", says: "stood still", change: func(s *scene) { s.la.Fsyncs, s.Election = syncs(300, 2*ms, 1, 5), true }},
 		{name: "a disk that hangs", want: "disk:b", says: "hang", change: func(s *scene) {
 			s.lb.Fsyncs, s.lb.Commits, s.b.Serializable, s.b.Linearizable = syncs(), syncs(), Probes{TimedOut: 8}, Probes{TimedOut: 4}
 		}},
-		{name: "a compaction is long on a slow disk", want: "disk:b", change: func(s *scene) { slowDisk(s.b, s.lb); s.lb.Compaction = 4 }},
+		{name: "a compaction is long on a slow disk", want: "disk:b", change: func(s *scene) { slowedDisk(s.b, s.lb); s.lb.Compaction = 4 }},
 		{name: "a short hash excuses no stall", want: "disk:b", change: func(s *scene) {
 			s.lb.Hashing, s.lb.Commits, s.b.Serializable = 0.3, syncs(100, 4*ms, 1, 4), probes(19, ms, 1, 1.9)
 		}},
@@ -148,9 +164,22 @@ func TestJudge(t *testing.T) {
 		{name: "reads that only count", want: "large_reads:b", change: func(s *scene) {
 			s.lb.CPU, s.lb.RangeBusy, s.lb.SlowRequests = cluster.Known(1.5), cluster.Known(1.4), cluster.Known(40.0)
 		}},
-		{name: "large reads whose responses have not been sent yet", want: "large_reads:b", change: func(s *scene) {
+		{name: "CPU time without a reader", want: "cpu:b", change: func(s *scene) {
 			throttled(s.b, s.lb)
 			s.lb.CPU, s.lb.Ranges, s.lb.SlowRequests = cluster.Known(0.3), cluster.Known(0.0), cluster.Known(9.0)
+		}},
+		{name: "reads that only count, before etcd 3.6", want: "large_reads:b", change: func(s *scene) {
+			s.lb.CPU, s.lb.SlowRequests, s.lb.Calls = cluster.Known(1.5), cluster.Known(40.0), []cluster.Rate{{Name: "KV/Range", PerSecond: 20}}
+		}},
+		{name: "logins beside a few reads", want: "cpu:b", figure: "Auth/Authenticate 15", change: func(s *scene) { logins(s.b, s.lb) }},
+		{name: "logins delay small reads", want: "cpu:b", change: func(s *scene) { logins(s.b, s.lb); s.lb.RangeBusy = cluster.Known(2.0) }},
+		{name: "logins delay syncs", want: "cpu:b", change: func(s *scene) { logins(s.b, s.lb); s.lb.Fsyncs = syncs(200, 80*ms) }},
+		{name: "logins on the leader are not the network", want: "cpu:a", change: func(s *scene) { s.allSlow(); logins(s.a, s.la) }},
+		{name: "a small database has no long reads", want: "unknown:", change: func(s *scene) {
+			s.lb.CPU, s.lb.RangeBusy, s.lb.SlowRequests, s.lb.Keys = cluster.Known(1.5), cluster.Known(1.4), cluster.Known(40.0), cluster.Known(10.0)
+		}},
+		{name: "watchers that catch up are no readers", want: "unknown:", figure: "200 events", change: func(s *scene) {
+			s.lb.SentBytes, s.lb.WatchEvents, s.lb.Watchers, s.lb.SlowRequests = cluster.Known(2e7), cluster.Known(200.0), cluster.Known(2.0), cluster.Known(9.0)
 		}},
 		{name: "the events of watches are no reads", want: "unknown:", change: func(s *scene) {
 			s.lb.SentBytes, s.lb.WatchEvents, s.lb.SlowRequests = cluster.Known(2e7), cluster.Known(2e4), cluster.Known(9.0)
@@ -166,13 +195,19 @@ func TestJudge(t *testing.T) {
 		}},
 		{name: "a flood on a small machine", want: "writes:", change: func(s *scene) {
 			s.a.Linearizable = probes(2, 50*ms, 18, 900*ms)
-			s.la.Proposals, s.la.WrittenBytes, s.lb.Pending = cluster.Known(250.0), cluster.Known(4e6), cluster.Known(400.0)
+			s.la.Proposals, s.la.Puts, s.la.WrittenBytes, s.lb.Pending = cluster.Known(250.0), cluster.Known(250.0), cluster.Known(4e6), cluster.Known(400.0)
 		}},
 		{name: "writes queue up behind a slow network", want: "network:", change: func(s *scene) {
 			s.allSlow()
 			s.la.Proposals, s.lb.Pending = cluster.Known(400.0), cluster.Known(200.0)
 		}},
-		{name: "a flood and a slow disk", want: "disk:b writes:", change: func(s *scene) { flood(s); slowDisk(s.b, s.lb) }},
+		{name: "leases are no writes", want: "unknown:", figure: "Lease/LeaseGrant 3000", change: func(s *scene) {
+			s.allSlow()
+			s.la.Proposals, s.la.Calls = cluster.Known(3e3), []cluster.Rate{{Name: "Lease/LeaseGrant", PerSecond: 3e3}}
+		}},
+		{name: "usual writes and the slow disk of a follower", want: "disk:b", change: func(s *scene) { busy(s); slowedDisk(s.b, s.lb) }},
+		{name: "usual writes and the slow disk of the leader", want: "disk:a", change: func(s *scene) { busy(s); s.allSlow(); slowedDisk(s.a, s.la) }},
+		{name: "a flood and a slow disk", want: "disk:b writes:", change: func(s *scene) { flood(s); slowedDisk(s.b, s.lb) }},
 
 		{name: "a defragmentation has a long commit", want: "maintenance:b", change: func(s *scene) {
 			s.lb.Defragmentation, s.lb.Commits, s.b.Serializable = 3, syncs(100, 4*ms, 1, 1), probes(19, ms, 1, 1.9)
@@ -180,7 +215,19 @@ func TestJudge(t *testing.T) {
 		{name: "a defragmentation is running", want: "maintenance:b", change: func(s *scene) { s.lb.Defragmenting, s.b.Down = true, true }},
 		{name: "a large compaction", want: "maintenance:a", change: func(s *scene) { s.allSlow(); s.la.Compaction, s.la.CPU = 9, cluster.Known(0.8) }},
 
-		{name: "a slow disk and distant members", want: "disk:b network:", change: func(s *scene) { s.allSlow(); slowDisk(s.b, s.lb) }},
+		{name: "nothing waited for a hash", want: "disk:b", change: func(s *scene) { slowedDisk(s.b, s.lb); s.lc.Hashing = 0.3 }},
+		{name: "a short hash explains no steady delay", want: "network:", change: func(s *scene) { s.allSlow(); s.la.Hashing = 0.3 }},
+		{name: "a slow disk and a busy process elsewhere", want: "disk:b cpu:c", change: func(s *scene) { slowedDisk(s.b, s.lb); s.lc.CPU = cluster.Known(3.9) }},
+		{name: "lost packets on our way", want: "unknown:", change: func(s *scene) {
+			s.b.Serializable, s.b.Linearizable = probes(12, ms, 8, 200*ms), probes(12, 2*ms, 8, 200*ms)
+		}},
+		{name: "a queue is no distance", want: "unknown:", change: func(s *scene) { s.c.Linearizable = probes(2, 50*ms, 18, 900*ms) }},
+		{name: "no fsync is above the limit", change: func(s *scene) { s.lb.Fsyncs = syncs(380, 2*ms, 20, 70*ms) }},
+		{name: "a percentile is only as high as its bucket begins", want: "disk:b", says: "128 ms or longer", change: func(s *scene) {
+			s.lb.Fsyncs = syncs(380, 2*ms, 20, 130*ms)
+		}},
+
+		{name: "a slow disk and distant members", want: "disk:b network:", change: func(s *scene) { s.allSlow(); slowedDisk(s.b, s.lb) }},
 
 		{name: "a process that was paused in an fsync", want: "unknown:", says: "paused", change: func(s *scene) {
 			s.lb.Fsyncs, s.b.Serializable.TimedOut = syncs(300, 2*ms, 1, 5), 2
@@ -198,7 +245,7 @@ func TestJudge(t *testing.T) {
 		{name: "a short hash excuses no long fsync", want: "disk:a", change: func(s *scene) { s.la.Hashing, s.la.Fsyncs = 0.3, syncs(300, 2*ms, 1, 5) }},
 		{name: "unknown disks of peers acquit no disk", want: "disk:a writes:", change: func(s *scene) {
 			flood(s)
-			slowDisk(s.a, s.la)
+			slowedDisk(s.a, s.la)
 			s.b.Load, s.c.Load = cluster.Opt[Load]{}, cluster.Opt[Load]{}
 		}},
 		{name: "the usual distance causes no election", want: "unknown:", change: func(s *scene) { s.Election, s.a.Linearizable = true, probes(20, 40*ms) }},
@@ -225,7 +272,38 @@ func TestJudge(t *testing.T) {
 			if slow && (v.Symptom == "" || !strings.Contains(v.Findings[0].Text, c.says)) {
 				t.Errorf("got %+v, want a symptom and %q", v, c.says)
 			}
+			if slow && !strings.Contains(strings.Join(v.Findings[0].Figures, "\n"), c.figure) {
+				t.Errorf("got %+v, want the figure %q", v, c.figure)
+			}
+
+			// No cause wins by its place in the list.
+			slices.Reverse(signs)
+			reversed, _ := judgeScene(c.change)
+			slices.Reverse(signs)
+			missing := func(f Finding) bool { return !slices.ContainsFunc(reversed.Findings, f.sameCause) }
+			if len(reversed.Findings) != len(v.Findings) || slices.ContainsFunc(v.Findings, missing) {
+				t.Errorf("in another order, the signs give %+v", reversed)
+			}
 		})
+	}
+}
+
+func TestCallsAreThoseOfClients(t *testing.T) {
+	digest := func(at time.Time, n float64) cluster.Digest {
+		d := cluster.Digest{At: at, Values: []cluster.DigestValue{{Name: cluster.DigestRanges, Value: 3 * n}}}
+		for _, labels := range [][]string{
+			{"etcdserverpb.Auth", "Authenticate", "OK"}, {"etcdserverpb.Auth", "Authenticate", "InvalidArgument"},
+			{"etcdserverpb.KV", "Range", "OK"}, {"etcdserverpb.Maintenance", "Status", "OK"}, {"v3lockpb.Lock", "Lock", "OK"},
+		} {
+			d.Values = append(d.Values, cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: labels, Value: n})
+		}
+		return Counters(d)
+	}
+	at := time.Now()
+
+	got := LoadBetween(digest(at, 100), digest(at.Add(10*time.Second), 120), 60).Calls
+	if want := []cluster.Rate{{Name: "Auth/Authenticate", PerSecond: 4}, {Name: "Lock/Lock", PerSecond: 2}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

@@ -1,10 +1,10 @@
 package cause
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 const (
@@ -12,75 +12,77 @@ const (
 	busyCPU = 0.85
 	// workingCPU is more than a member uses, in cores, unless it works on something.
 	workingCPU = 0.2
+	// manySyncs is so many that a process which often does not run is caught in one of them.
+	manySyncs = 100
 )
 
-// starvedProcesses finds members whose process often does not run: its container is throttled, or
+// starvedProcess is a member whose process often does not run: its container is throttled, or
 // other processes or virtual machines take the CPU. etcd has no metric for that.
-func starvedProcesses(e Evidence, earlier findings) []Finding {
-	var found []Finding
-	for _, m := range e.Members {
-		if !m.starved() || earlier.on(m.Label, Maintenance, Disk, LargeReads) || !e.standsOut(m, earlier) {
-			continue
-		}
+var starvedProcess = sign{
+	kind:   CPU,
+	seen:   suspect.starved,
+	unless: []condition{maintained, diskHoldsUp, servesLargeReads, othersAreDelayedToo, measuredNoDelay, aloneUnderLoad},
+	describe: func(s suspect) Finding {
+		p := s.Serializable
+		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))
+		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
+			"Member %s does not get enough CPU time: 1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
+			s.Label, display.Seconds(p.P90), display.Seconds(p.Min))
+	},
+}
 
-		p := m.Serializable
-		f := Finding{
-			Kind: CPU, Member: m.Label,
-			Text: fmt.Sprintf("Member %s does not get enough CPU time: reads that need neither its disk nor its peers take up to %s, instead of %s.",
-				m.Label, display.Seconds(p.P90), display.Seconds(p.Min)),
-			Figures: []string{m.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))},
-		}
-		if used, known := m.load().CPU.Get(); known {
-			f.Figures = append(f.Figures, m.figure("uses %.2f cores; a value that stays the same is a limit", used))
-		}
-		f.Figures = append(f.Figures, syncFigures(m)...)
-		found = append(found, f)
-	}
-	return found
+// saturatedCPU is a member that uses all the cores it may, for work that no other sign names.
+var saturatedCPU = sign{
+	kind:   CPU,
+	seen:   func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
+	unless: []condition{maintained, servesLargeReads, flooded},
+	describe: func(s suspect) Finding {
+		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it keeps %.1f of its %.0f cores busy.",
+			s.Label, s.load.CPU.Or(0), s.load.Cores.Or(0))
+	},
 }
 
 // starved reports whether many serializable reads were delayed, and not by the disk. They wait for
 // a backend commit, but for no other sync. The distance to the member delays all reads alike, so
 // it does not count.
-func (m Member) starved() bool {
-	l, measured := m.Load.Get()
-	p := m.Serializable
-	if !measured || p.Delayed < fewProbes || p.delayedFraction() < 0.25 {
+func (s suspect) starved() bool {
+	p := s.Serializable
+	if !s.Load.OK || p.Delayed < fewProbes || p.delayedFraction() < 0.25 {
 		return false
 	}
 
 	// A process that is descheduled measures long commits too. If the disk were to blame, fsyncs of
 	// the log would be slow as well, or commits would take the time in which reads were delayed.
-	return !mostlySlow(l.Fsyncs) && (l.Fsyncs.Count >= fewProbes || p.delayedFraction() > 2*l.CommitBusy.Or(1))
+	return !mostlySlow(s.load.Fsyncs) && (s.load.Fsyncs.Count >= fewProbes || p.delayedFraction() > 2*s.load.CommitBusy.Or(1))
 }
 
-// standsOut reports whether reads through some other member were not delayed. Otherwise the delay
-// may be ours, or that of our network. A single member has nothing to be compared with, but is not
-// blamed if the load of its clients explains the delay.
-func (e Evidence) standsOut(m Member, earlier findings) bool {
-	if len(e.Members) == 1 {
-		return len(earlier) == 0 && !e.flooded()
-	}
-	return slices.ContainsFunc(e.others(m), func(other Member) bool {
+// othersAreDelayedToo reports whether no other member answered far more promptly. The delay may then
+// be ours, or that of our network.
+func othersAreDelayedToo(s suspect) bool {
+	own := s.Serializable
+	return !s.alone() && !slices.ContainsFunc(s.others(), func(other Member) bool {
 		p := other.Serializable
-		return p.Count >= fewProbes && 3*p.delayedFraction() < m.Serializable.delayedFraction() && 3*(p.P90-p.Min) < m.Serializable.P90-m.Serializable.Min
+		return p.Count >= fewProbes && 3*p.delayedFraction() < own.delayedFraction() && 3*(p.P90-p.Min) < own.P90-own.Min
 	})
 }
 
-// saturatedCPUs finds members that use all the cores they may.
-func saturatedCPUs(e Evidence) []Finding {
-	var found []Finding
-	for _, m := range e.Members {
-		used, usedKnown := m.load().CPU.Get()
-		cores, coresKnown := m.load().Cores.Get()
-		if !usedKnown || !coresKnown || used <= busyCPU*cores {
-			continue
-		}
-		found = append(found, Finding{
-			Kind: CPU, Member: m.Label,
-			Text:    fmt.Sprintf("Member %s has no CPU time to spare: it keeps %.1f of its %.0f cores busy.", m.Label, used, cores),
-			Figures: []string{m.figure("%.1f of its %.0f cores busy", used, cores)},
-		})
-	}
-	return found
+// measuredNoDelay reports whether an idle process noticed nothing of the delay itself. Packets that
+// are lost on our way to it look like that.
+func measuredNoDelay(s suspect) bool {
+	l := s.load
+	prompt := l.Fsyncs.Above(slowSync)+l.Commits.Above(slowSync) == 0 && l.SlowRequests == cluster.Known(0.0)
+	return prompt && l.Fsyncs.Count+l.Commits.Count >= manySyncs && !works(s)
 }
+
+// aloneUnderLoad reports whether reads of a single member may have waited for a lock that its writes or
+// watches hold. In a cluster, that shows on the other members too.
+func aloneUnderLoad(s suspect) bool { return s.alone() && (manyProposals(s) || sendsManyEvents(s)) }
+
+// queuesForCPU reports whether a busy process delays its reads about as long as its syncs take. A sync
+// is timed until its goroutine runs again, so such a process measures a slow disk on a fast one.
+func queuesForCPU(s suspect) bool {
+	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1)
+	return busy && s.Serializable.typicalDelay() >= max(noticeable/2, mean(s.load.Fsyncs)/4)
+}
+
+func works(s suspect) bool { return s.load.CPU.Or(0) >= workingCPU }

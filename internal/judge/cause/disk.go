@@ -2,7 +2,6 @@ package cause
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -19,41 +18,84 @@ const (
 	spike = 0.256
 	// busyDisk is the fraction of the time beyond which syncs of the log limit the throughput.
 	busyDisk = 0.6
+	// soundThroughput is what a disk that is not slow writes in a second of syncing, in bytes.
+	soundThroughput = 30 << 20
 )
 
-// slowDisks finds members whose syncs are mostly slow, one of whose syncs took very long, or whose
-// database does not answer at all.
-func slowDisks(e Evidence, earlier findings) []Finding {
-	var found []Finding
-	for _, m := range worstFirst(e.Members, func(m Member) float64 { return mean(m.load().Fsyncs) }) {
-		l, measured := m.Load.Get()
-		if !measured {
-			continue
-		}
-		maintained := earlier.on(m.Label, Maintenance)
-
-		f := Finding{Kind: Disk, Member: m.Label}
-		switch {
-		case mostlySlow(l.Fsyncs) && (!maintained || len(e.Members) == 1 || mean(l.Fsyncs) > 4*slowSync) && !e.saturatesAllDisks(m):
-			f.Text = fmt.Sprintf("The disk of member %s is slow: a WAL fsync takes %s on average.", m.Label, display.Seconds(mean(l.Fsyncs)))
-		case maintained:
-			continue
-		case m.stoodStill():
-			f.Text = fmt.Sprintf("The disk of member %s stood still: one sync took about %s.", m.Label, display.Seconds(l.longestSync()))
-		case m.Serializable.Count == 0 && m.Serializable.TimedOut > 0 && l.Fsyncs.Count+l.Commits.Count == 0 && !l.sentSnapshot():
-			f.Text = fmt.Sprintf("The disk of member %s seems to hang: its process answers, but finishes no sync and no read.", m.Label)
-			f.Figures = []string{m.figure("%s timed out, while its metrics were read", display.Count(m.Serializable.TimedOut, "serializable read"))}
-		default:
-			continue
-		}
-
-		for _, each := range slices.Concat([]Member{m}, e.others(m)) {
-			f.Figures = append(f.Figures, syncFigures(each)...)
-		}
-		found = append(found, f)
-	}
-	return found
+// slowDisk is a member most of whose WAL fsyncs are slow.
+var slowDisk = sign{
+	kind:   Disk,
+	seen:   func(s suspect) bool { return mostlySlow(s.load.Fsyncs) },
+	unless: []condition{slowedByMaintenance, slowedByVolume, queuesForCPU},
+	describe: func(s suspect) Finding {
+		return s.finding(s.comparedSyncs(), "The disk of member %s is slow: a WAL fsync takes %s on average.", s.Label, display.Seconds(mean(s.load.Fsyncs)))
+	},
 }
+
+// stoppedDisk is one sync that took very long.
+var stoppedDisk = sign{
+	kind:   Disk,
+	seen:   func(s suspect) bool { return s.load.longestSync() >= longSync },
+	unless: []condition{maintained, mayHaveBeenPaused, queuesForCPU},
+	describe: func(s suspect) Finding {
+		return s.finding(s.comparedSyncs(), "The disk of member %s stood still: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
+	},
+}
+
+// hangingDisk is a process that serves its metrics, but finishes nothing that needs its database.
+var hangingDisk = sign{
+	kind: Disk,
+	seen: func(s suspect) bool {
+		return s.Load.OK && s.Serializable.Count == 0 && s.Serializable.TimedOut > 0 && s.load.Fsyncs.Count+s.load.Commits.Count == 0
+	},
+	unless: []condition{maintained, sentSnapshot, works, servesClients},
+	describe: func(s suspect) Finding {
+		timedOut := s.figure("%s timed out, while its metrics were read", display.Count(s.Serializable.TimedOut, "serializable read"))
+		return s.finding(append([]string{timedOut}, s.comparedSyncs()...),
+			"The disk of member %s seems to hang: its process answers, but finishes no sync and no read.", s.Label)
+	},
+}
+
+// slowSyncPercentile is a 99th percentile above the limit.
+var slowSyncPercentile = sign{
+	kind:   Disk,
+	seen:   func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
+	unless: []condition{slowsSomeSyncs},
+	describe: func(s suspect) Finding {
+		least := display.Seconds(cluster.SyncAtLeast(s.load.FsyncP99.Or(0)))
+		return s.finding([]string{s.figure("WAL fsync p99 is above %s", least)},
+			"The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", s.Label, least)
+	},
+}
+
+// syncSpikes are several very slow syncs, which may be too few for a percentile.
+var syncSpikes = sign{
+	kind:   Disk,
+	seen:   func(s suspect) bool { return s.load.spikes() >= 3 },
+	unless: []condition{slowsSomeSyncs},
+	describe: func(s suspect) Finding {
+		return s.finding(syncFigures(s.Member), "The disk of member %s is slow at times: %d of %d syncs took more than %s.",
+			s.Label, s.load.spikes(), s.load.Fsyncs.Count+s.load.Commits.Count, display.Seconds(spike))
+	},
+}
+
+// saturatedDisk is a member that spends most of the time on WAL fsyncs.
+var saturatedDisk = sign{
+	kind:   Disk,
+	seen:   func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
+	unless: []condition{slowsSomeSyncs, stoppedDisk.seen, waitsForMoreThanSyncs},
+	describe: func(s suspect) Finding {
+		return s.finding(syncFigures(s.Member), "The disk of member %s limits its writes: it spends %.0f %% of the time on WAL fsyncs.",
+			s.Label, 100*s.load.FsyncBusy.Or(0))
+	},
+}
+
+var (
+	// diskHoldsUp reports whether the disk delays all that a member does.
+	diskHoldsUp = anyOf(slowDisk.holds, stoppedDisk.holds, hangingDisk.holds)
+	// slowsSomeSyncs is what makes a process measure slow syncs on a sound disk.
+	slowsSomeSyncs = anyOf(maintained, manyProposals, servesLargeReads, suspect.starved, saturatedCPU.seen, queuesForCPU, waitedLongerThanSyncs)
+)
 
 // mostlySlow reports whether most syncs were slow. A process that is short of CPU time measures some
 // slow syncs too, but only those during which it was descheduled.
@@ -62,34 +104,25 @@ func mostlySlow(syncs cluster.DigestIncrease) bool {
 	return slow >= 3 && 4*uint64(slow) >= 3*syncs.Count
 }
 
-// stoodStill reports whether one sync took very long, and the rest of the process did not. An fsync
-// of the log holds up no serializable read, so if those waited as long, the whole process was
-// paused, unless they waited for a commit.
-func (m Member) stoodStill() bool {
-	l := m.load()
-	longest := l.longestSync()
-	if longest < longSync {
-		return false
-	}
-	if l.Commits.Longest() >= longest/2 {
-		return m.Serializable.Max <= 2*l.Commits.Sum && !m.starved()
-	}
-	return m.Serializable.Count > 0 && m.Serializable.TimedOut == 0 && m.Serializable.Max < longest/2
+// slowedByMaintenance reports whether the syncs are no slower than they are beside a defragmentation.
+func slowedByMaintenance(s suspect) bool {
+	return maintained(s) && !s.alone() && mean(s.load.Fsyncs) <= 4*slowSync
 }
 
-func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }
-
-// saturatesAllDisks reports whether the disk of m is no slower than so many writes make any disk.
-func (e Evidence) saturatesAllDisks(m Member) bool {
-	l := m.load()
-	if !e.flooded() || l.WrittenBytes.Or(0) < manyWrittenBytes/5 {
+// slowedByVolume reports whether the disk is no slower than so many written bytes make any disk.
+func slowedByVolume(s suspect) bool {
+	written := s.load.WrittenBytes.Or(0)
+	if !manyProposals(s) || written < manyWrittenBytes/5 {
 		return false
+	}
+	if s.alone() {
+		return written >= soundThroughput*s.load.FsyncBusy.Or(1)
 	}
 
 	compared := false
-	for _, other := range e.others(m) {
+	for _, other := range s.others() {
 		syncs := other.load().Fsyncs
-		if syncs.Count > 0 && 3*mean(syncs) < mean(l.Fsyncs) {
+		if syncs.Count > 0 && 3*mean(syncs) < mean(s.load.Fsyncs) {
 			return false
 		}
 		compared = compared || syncs.Count > 0
@@ -97,38 +130,45 @@ func (e Evidence) saturatesAllDisks(m Member) bool {
 	return compared
 }
 
-// busyDisks finds members with some slow syncs, or which spend most of the time on syncs.
-func busyDisks(e Evidence) []Finding {
-	var found []Finding
-	for _, m := range worstFirst(e.Members, func(m Member) float64 { return m.load().FsyncP99.Or(0) }) {
-		l := m.load()
-		f := Finding{Kind: Disk, Member: m.Label}
-		if busy, known := l.FsyncBusy.Get(); known && busy > busyDisk && l.Fsyncs.Longest() < longSync {
-			f.Text = fmt.Sprintf("The disk of member %s limits its writes: it spends %.0f %% of the time on WAL fsyncs.", m.Label, 100*busy)
-			f.Figures = []string{m.figure("spends %.0f %% of the time waiting for its disk", 100*busy)}
-		}
-		if n := m.spikes(); n >= 3 {
-			f.Text = fmt.Sprintf("The disk of member %s is slow at times: %d of %d syncs took more than %s.", m.Label, n, l.Fsyncs.Count+l.Commits.Count, display.Seconds(spike))
-			f.Figures = append(f.Figures, syncFigures(m)...)
-		}
-		if p99, known := l.FsyncP99.Get(); known && e.Limits.FsyncP99 > 0 && p99 > e.Limits.FsyncP99 && m.Serializable.TimedOut == 0 {
-			f.Text = fmt.Sprintf("The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", m.Label, display.Seconds(p99))
-			f.Figures = slices.Insert(f.Figures, 0, m.figure("WAL fsync p99 is %s", display.Seconds(p99)))
-		}
-		if f.Text != "" {
-			found = append(found, f)
-		}
+// mayHaveBeenPaused reports whether the whole process may have stood still during its longest sync.
+// An fsync of the log holds up no serializable read, so if those waited as long, the process was
+// paused, unless they waited for a commit.
+func mayHaveBeenPaused(s suspect) bool {
+	longest, reads := s.load.longestSync(), s.Serializable
+	if s.load.Commits.Longest() >= longest/2 {
+		return reads.Max > 2*s.load.Commits.Sum || s.starved()
 	}
-	return found
+	return reads.Count == 0 || reads.TimedOut > 0 || reads.Max >= longest/2
 }
 
-// spikes counts the very slow syncs, unless the whole process was held up.
-func (m Member) spikes() int {
-	l := m.load()
-	if m.starved() || m.Serializable.TimedOut > 0 || m.Serializable.Max > 4*l.longestSync() {
-		return 0
+// waitedLongerThanSyncs reports whether something held up the process for longer than any sync took.
+func waitedLongerThanSyncs(s suspect) bool {
+	return s.Serializable.TimedOut > 0 || (s.load.longestSync() > 0 && s.Serializable.Max > 4*s.load.longestSync())
+}
+
+// waitsForMoreThanSyncs reports whether reads take far longer than syncs. Steady writes keep even a fast
+// disk busy, because the next sync begins when one has ended.
+func waitsForMoreThanSyncs(s suspect) bool { return s.Linearizable.P90 > 10*s.load.longestSync() }
+
+// servesClients reports whether the member finished reads, so that only ours were lost or given up too early.
+func servesClients(s suspect) bool { return s.load.RangeBusy.Or(0) > 0 }
+
+// fsyncP99Above is false for a limit of 0.
+func (l Load) fsyncP99Above(limit float64) bool {
+	return limit > 0 && cluster.SyncAtLeast(l.FsyncP99.Or(0)) >= limit
+}
+
+func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }
+
+func (l Load) spikes() int { return l.Fsyncs.Above(spike) + l.Commits.Above(spike) }
+
+// comparedSyncs describes the syncs of the suspect, and then those of the others.
+func (s suspect) comparedSyncs() []string {
+	figures := syncFigures(s.Member)
+	for _, other := range s.others() {
+		figures = append(figures, syncFigures(other)...)
 	}
-	return l.Fsyncs.Above(spike) + l.Commits.Above(spike)
+	return figures
 }
 
 // syncFigures describes the syncs of a member, if it had any.

@@ -41,11 +41,12 @@ type Member struct {
 
 // Load is the difference between two readings of a member's own metrics.
 type Load struct {
+	Period          float64 // seconds
 	Fsyncs, Commits cluster.DigestIncrease
-	// FsyncP99 and PeerP99 need 100 samples, so they may cover a longer period.
-	FsyncP99, PeerP99 cluster.Opt[float64]
-	FsyncBusy         cluster.Opt[float64] // fraction of the time spent in WAL fsyncs
-	CommitBusy        cluster.Opt[float64] // the same for backend commits
+	// FsyncP99 needs 100 samples, so it may cover a longer period. Only its bucket is certain.
+	FsyncP99   cluster.Opt[float64]
+	FsyncBusy  cluster.Opt[float64] // fraction of the time spent in WAL fsyncs
+	CommitBusy cluster.Opt[float64] // the same for backend commits
 
 	CPU, Cores cluster.Opt[float64] // cores in use, and those that the process may use
 
@@ -55,8 +56,13 @@ type Load struct {
 	RangeBusy                    cluster.Opt[float64] // seconds spent on ranges, since etcd 3.6
 	SentBytes, Puts, WatchEvents cluster.Opt[float64]
 
+	// Calls are those of clients by method, such as KV/Put, the most frequent first.
+	Calls []cluster.Rate
+
 	SlowRequests cluster.Opt[float64] // how many took more than 100 ms
-	Pending      cluster.Opt[float64] // proposals, at the end
+
+	// These are counts at the end.
+	Pending, Keys, Watchers, SlowWatchers cluster.Opt[float64]
 
 	// These are the seconds that finished operations took.
 	Defragmentation, Hashing, Compaction, Snapshot float64
@@ -70,11 +76,12 @@ var counted = []string{
 	cluster.DigestRanges, cluster.DigestRangeSeconds, cluster.DigestClientSentBytes, cluster.DigestWatchEvents, cluster.DigestSlowApplies,
 	cluster.DigestDefrag, cluster.DigestDefragInflight, cluster.DigestHashSeconds, cluster.DigestCompactionPauseMillis,
 	cluster.DigestSnapshotSeconds, cluster.DigestActiveSnapshots,
+	cluster.DigestGRPCRequests, cluster.DigestKeys, cluster.DigestWatchers, cluster.DigestSlowWatchers,
 }
 
 // Counters returns the part of a digest that must be kept for LoadBetween.
 func Counters(d cluster.Digest) cluster.Digest {
-	kept := cluster.Digest{At: d.At}
+	kept := cluster.Digest{At: d.At, Truncated: d.Truncated}
 	for _, v := range d.Values {
 		if slices.Contains(counted, v.Name) {
 			kept.Values = append(kept.Values, v)
@@ -113,15 +120,18 @@ func LoadBetween(before, after cluster.Digest, ownRanges float64) Load {
 	}
 
 	l := Load{
+		Period:  period,
 		Fsyncs:  after.HistogramIncrease(before, cluster.DigestWALFsync),
 		Commits: after.HistogramIncrease(before, cluster.DigestBackendCommit),
 		CPU:     rate(cluster.DigestCPU), Cores: after.Value(cluster.DigestGOMAXPROCS),
 		Proposals: rate(cluster.DigestProposalsCommitted), WrittenBytes: rate(cluster.DigestPutBytes), Puts: rate(cluster.DigestPuts),
 		RangeBusy: rate(cluster.DigestRangeSeconds), SentBytes: rate(cluster.DigestClientSentBytes), WatchEvents: rate(cluster.DigestWatchEvents),
 		SlowRequests: after.Increase(before, cluster.DigestSlowApplies), Pending: after.Value(cluster.DigestProposalsPending),
+		Keys: after.Value(cluster.DigestKeys), Watchers: after.Value(cluster.DigestWatchers), SlowWatchers: after.Value(cluster.DigestSlowWatchers),
 	}
 	l.FsyncP99, l.FsyncBusy, l.CommitBusy = l.Fsyncs.Quantile(0.99), busy(l.Fsyncs), busy(l.Commits)
 	l.Ranges = perSecond(cluster.Map(after.Increase(before, cluster.DigestRanges), func(n float64) float64 { return max(n-ownRanges, 0) }))
+	l.Calls = callsBetween(before, after, l.Ranges.Or(0))
 
 	// A release that lacks one of these metrics shows no such operation, and the cause
 	// is then another one, or unknown.
@@ -169,6 +179,19 @@ func ProbesOf(latencies []time.Duration, timedOut int) Probes {
 // fewProbes is the least number of reads whose minimum or median means something.
 const fewProbes = 5
 
+// typicalDelay is how much longer than the fastest read the median took; 0 if there were too few.
+func (p Probes) typicalDelay() float64 {
+	if p.Count < fewProbes {
+		return 0
+	}
+	return p.Median - p.Min
+}
+
+// within reports whether there were enough reads, and nine of ten took at most that long.
+func (p Probes) within(limit float64) bool {
+	return p.Count >= fewProbes && p.TimedOut == 0 && p.P90 <= limit
+}
+
 // delayedFraction is the fraction of the reads that were delayed; 0 without reads.
 func (p Probes) delayedFraction() float64 { return float64(p.Delayed) / float64(max(p.Count, 1)) }
 
@@ -183,7 +206,10 @@ func (m Member) figure(format string, args ...any) string {
 	return m.Label + ": " + fmt.Sprintf(format, args...)
 }
 
-// others returns all members but m.
-func (e Evidence) others(m Member) []Member {
-	return slices.DeleteFunc(slices.Clone(e.Members), func(other Member) bool { return other.Label == m.Label })
+// others returns all members but the suspect.
+func (s suspect) others() []Member {
+	return slices.DeleteFunc(slices.Clone(s.cluster.Members), func(other Member) bool { return other.Label == s.Label })
 }
+
+// alone reports whether the cluster has no other member to compare with.
+func (s suspect) alone() bool { return len(s.cluster.Members) == 1 }

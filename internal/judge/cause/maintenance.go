@@ -1,8 +1,6 @@
 package cause
 
 import (
-	"fmt"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -10,66 +8,81 @@ import (
 // minMaintenance is the least time, in seconds, that operations must take to be a cause.
 const minMaintenance = 0.25
 
-// maintenance finds members that were defragmented, hashed or compacted for long. Each of these
+// defragmenting is a defragmentation that is still running.
+var defragmenting = sign{
+	kind: Maintenance,
+	seen: func(s suspect) bool { return s.load.Defragmenting },
+	describe: func(s suspect) Finding {
+		return s.finding([]string{s.figure("a defragmentation is running")},
+			"Member %s is being defragmented, and serves no requests until that has ended.", s.Label)
+	},
+}
+
+// longMaintenance is a member that was defragmented, hashed or compacted for long. Each of these
 // holds the lock of the database, whichever program asked for it.
-func maintenance(e Evidence, _ findings) []Finding {
-	var found []Finding
-	for _, m := range e.Members {
-		l := m.load()
-		operation, took := "defragmented", l.Defragmentation
-		if l.Hashing > took {
-			operation, took = "hashing its database", l.Hashing
+var longMaintenance = sign{
+	kind: Maintenance,
+	seen: func(s suspect) bool {
+		_, took := s.load.longestOperation()
+		return took >= minMaintenance
+	},
+	unless: []condition{nothingWaited, outlastsMaintenance},
+	describe: func(s suspect) Finding {
+		operation, took := s.load.longestOperation()
+		figures := []string{s.figure("%s for %s", operation, display.Seconds(took))}
+		if slowest := max(s.Serializable.Max, s.Linearizable.Max); slowest >= noticeable {
+			figures = append(figures, s.figure("the slowest read took %s", display.Seconds(slowest)))
 		}
-
-		// A compaction pauses for its commits, so it is always long on a slow disk, and with
-		// a process that gets no CPU time. It is the cause only if it does much work.
-		if l.Compaction > took && !mostlySlow(l.Fsyncs) && l.CPU.Or(0) >= workingCPU {
-			operation, took = "compacting its history", l.Compaction
-		}
-
-		f := Finding{Kind: Maintenance, Member: m.Label}
-		switch {
-		case l.Defragmenting:
-			f.Text = fmt.Sprintf("Member %s is being defragmented, and serves no requests until that has ended.", m.Label)
-			f.Figures = []string{m.figure("a defragmentation is running")}
-		case took >= minMaintenance && took >= m.longestWait()/4: // A short operation must not excuse a long stall.
-			f.Text = fmt.Sprintf("Member %s was %s for %s, and its requests waited for that.", m.Label, operation, display.Seconds(took))
-			f.Figures = []string{m.figure("%s for %s", operation, display.Seconds(took))}
-		default:
-			continue
-		}
-
-		if m.Serializable.Count > 0 {
-			f.Figures = append(f.Figures, m.figure("the slowest serializable read took %s", display.Seconds(m.Serializable.Max)))
-		}
-		found = append(found, f)
-	}
-	return found
+		return s.finding(figures, "Member %s was %s for %s, and its requests waited for that.", s.Label, operation, display.Seconds(took))
+	},
 }
 
-// longestWait is the longest that a read or a sync of the log is known to have taken.
-func (m Member) longestWait() float64 {
-	longest := max(m.Serializable.Max, m.load().Fsyncs.Longest())
-	if m.Serializable.TimedOut > 0 {
-		longest = max(longest, cluster.MinStallWait.Seconds())
-	}
-	return longest
+// backup is a snapshot that is sent fast enough to take disk, CPU and network. It holds no lock.
+var backup = sign{
+	kind:   Maintenance,
+	seen:   func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
+	unless: []condition{nothingWaited},
+	describe: func(s suspect) Finding {
+		return s.finding([]string{s.figure("sends %s a second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
+			"Member %s was sending a snapshot of its database, as it does for a backup.", s.Label)
+	},
 }
 
-// snapshots finds members that send a backup. That holds no lock, but takes disk, CPU and network.
-func snapshots(e Evidence) []Finding {
-	var found []Finding
-	for _, m := range e.Members {
-		if !m.load().sentSnapshot() {
-			continue
-		}
-		found = append(found, Finding{
-			Kind: Maintenance, Member: m.Label,
-			Text:    fmt.Sprintf("Member %s was sending a snapshot of its database, as it does for a backup.", m.Label),
-			Figures: []string{m.figure("a snapshot was running, and nothing else is unusual")},
-		})
+// maintained reports whether maintenance held the lock of a member's database.
+var maintained = anyOf(defragmenting.holds, longMaintenance.holds)
+
+// longestOperation returns the maintenance that took most of the period, and its seconds.
+func (l Load) longestOperation() (operation string, took float64) {
+	operation, took = "defragmented", l.Defragmentation
+	if l.Hashing > took {
+		operation, took = "hashing its database", l.Hashing
 	}
-	return found
+
+	// A compaction pauses for its commits, so it is always long on a slow disk, and with
+	// a process that gets no CPU time. It counts only if it does much work.
+	if l.Compaction > took && !mostlySlow(l.Fsyncs) && l.CPU.Or(0) >= workingCPU {
+		operation, took = "compacting its history", l.Compaction
+	}
+	return operation, took
 }
 
-func (l Load) sentSnapshot() bool { return l.SendingSnapshot || l.Snapshot >= minMaintenance }
+// nothingWaited reports whether the member served us and its clients quickly all the time.
+func nothingWaited(s suspect) bool {
+	quick := func(p Probes) bool { return p.within(slowRequest) && p.Max <= slowRequest }
+	return quick(s.Serializable) && quick(s.Linearizable) && s.load.SlowRequests == cluster.Known(0.0) && s.load.longestSync() < spike
+}
+
+// outlastsMaintenance reports whether the trouble took far longer than the operation: as one
+// long stall, or as reads that are slow most of the time.
+func outlastsMaintenance(s suspect) bool {
+	_, took := s.load.longestOperation()
+	longestWait := max(s.Serializable.Max, s.load.Fsyncs.Longest())
+	if s.Serializable.TimedOut > 0 {
+		longestWait = max(longestWait, cluster.MinStallWait.Seconds())
+	}
+
+	alwaysSlow := s.Linearizable.Count >= fewProbes && s.Linearizable.Median > slowRequest
+	return took < longestWait/4 || (alwaysSlow && took < s.load.Period/10)
+}
+
+func sentSnapshot(s suspect) bool { return s.load.SendingSnapshot || s.load.Snapshot >= minMaintenance }

@@ -8,66 +8,124 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-const (
-	// slowRoundTrip is the least delay, in seconds, for which the network is blamed. Members in
-	// different zones of a region are a few milliseconds apart.
-	slowRoundTrip = 0.030
-	// slowPeerP99 limits the throughput of a benchmark.
-	slowPeerP99 = 0.010
-)
+// slowRoundTrip is the least delay, in seconds, for which the network is blamed. Members in
+// different zones of a region are a few milliseconds apart.
+const slowRoundTrip = 0.030
 
-// network finds members that are cut off or far from the others, or from us.
-//
-// A linearizable read is a serializable one plus a round trip between the leader and a quorum. A
-// queue delays some reads, and distance delays all of them, so the fastest of each kind are compared.
-func network(e Evidence, earlier findings) []Finding {
-	if isolated := isolatedMembers(e, earlier); len(isolated) > 0 {
-		return isolated
-	}
-
-	var distant []Member
-	if e.raftIsIdle(earlier) {
-		distant = slices.DeleteFunc(slices.Clone(e.Members), func(m Member) bool {
-			return m.peerDelay() < slowRoundTrip || !e.readsAreSlow() || !m.sound(earlier)
-		})
-	}
-
-	// Every such read passes the leader. If its own are slow, the followers' prove nothing.
-	var found []Finding
-	if i := slices.IndexFunc(distant, func(m Member) bool { return m.Leader }); i >= 0 {
-		leader := distant[i]
-		found = append(found, Finding{
-			Kind:    Network,
-			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", leader.Label, display.Seconds(leader.peerDelay())),
-			Figures: readFigures(distant...),
-		})
-		distant = nil
-	}
-	for _, m := range distant {
-		found = append(found, Finding{
-			Kind: Network, Member: m.Label,
-			Text:    fmt.Sprintf("The network between member %s and the leader is slow: a round trip takes at least %s.", m.Label, display.Seconds(m.peerDelay())),
-			Figures: readFigures(m),
-		})
-	}
-
-	for _, m := range e.Members {
-		if len(found) == 0 && m.farFromMonitor(e.Limits.Read) && e.readsAreSlow() && m.sound(earlier) {
-			found = append(found, Finding{
-				Kind: Network, Member: m.Label, FromMonitor: true,
-				Text:    fmt.Sprintf("The network between etcd-monitor and member %s is slow: every request takes at least %s.", m.Label, display.Seconds(m.fastestRead())),
-				Figures: readFigures(m),
-			})
+// cutOff is a member that answers, but has lost the leader.
+var cutOff = sign{
+	kind:   Network,
+	seen:   func(s suspect) bool { return s.Isolated },
+	unless: []condition{impaired, tooFewToElect},
+	describe: func(s suspect) Finding {
+		labels := s.cluster.isolated()
+		var f Finding
+		for _, label := range labels {
+			f.Figures = append(f.Figures, label+": answers, but has no leader")
 		}
-	}
-	return found
+
+		switch {
+		case len(labels) == 1:
+			return s.finding(f.Figures, "Member %s is cut off from its peers: it answers, but has no leader.", s.Label)
+		case s.cluster.hasLeader():
+			f.Text = fmt.Sprintf("Members %s are cut off from their peers: they answer, but have no leader.", display.List(labels))
+		default:
+			f.Text = fmt.Sprintf("Members %s answer, but elect no leader: they are cut off from each other, unless all their disks stand still.", display.List(labels))
+		}
+		return f
+	},
 }
 
-// farFromMonitor reports whether all reads are slow, and about equally so. A busy machine delays
-// them by very different times.
-func (m Member) farFromMonitor(limit float64) bool {
-	fastest := m.fastestRead()
-	return m.Serializable.Count >= fewProbes && fastest >= max(slowRoundTrip, limit/2) && m.Serializable.Median < 1.5*fastest
+// distantQuorum is a leader that is far from most of its peers.
+var distantQuorum = sign{
+	kind:   Network,
+	seen:   func(s suspect) bool { return s.Leader && waitsForPeers(s) },
+	unless: []condition{impaired, raftMayBeBusy, waitsUnevenly},
+	describe: func(s suspect) Finding {
+		distant := slices.DeleteFunc(slices.Clone(s.cluster.Members), func(m Member) bool { return m.peerDelay() < slowRoundTrip })
+		return Finding{
+			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", s.Label, display.Seconds(s.peerDelay())),
+			Figures: readFigures(distant...),
+		}
+	},
+}
+
+// distantFollower is a member that is far from the leader.
+var distantFollower = sign{
+	kind:   Network,
+	seen:   func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
+	unless: []condition{impaired, raftMayBeBusy, waitsUnevenly, leaderWaitsToo},
+	describe: func(s suspect) Finding {
+		return s.finding(readFigures(s.Member), "The network between member %s and the leader is slow: a round trip takes at least %s.",
+			s.Label, display.Seconds(s.peerDelay()))
+	},
+}
+
+// distantFromMonitor is a member all of whose reads are slow, and about equally so. A busy machine
+// delays them by very different times.
+var distantFromMonitor = sign{
+	kind: Network,
+	seen: func(s suspect) bool {
+		fastest := s.fastestRead()
+		steady := s.Serializable.Count >= fewProbes && s.Serializable.Median < 1.5*fastest
+		return steady && fastest >= max(slowRoundTrip, s.cluster.Limits.Read/2) && s.cluster.readsAreSlow()
+	},
+	unless: []condition{impaired},
+	describe: func(s suspect) Finding {
+		f := s.finding(readFigures(s.Member), "The network between etcd-monitor and member %s is slow: every request takes at least %s.",
+			s.Label, display.Seconds(s.fastestRead()))
+		f.FromMonitor = true
+		return f
+	},
+}
+
+// impaired reports whether a member has a trouble of its own that delays it as a network would.
+var impaired = anyOf(suspect.stopped, maintained, diskHoldsUp, servesLargeReads, starvedProcess.holds, saturatedCPU.seen, queuesForCPU)
+
+// waitsForPeers compares the fastest reads of both kinds. A linearizable read is a serializable one plus a
+// round trip between the leader and a quorum. A queue delays some reads, and distance delays all of them.
+func waitsForPeers(s suspect) bool { return s.peerDelay() >= slowRoundTrip && s.cluster.readsAreSlow() }
+
+// waitsUnevenly reports whether reads stand in a queue. Distance costs at most two round trips: that
+// of the read before, and its own.
+func waitsUnevenly(s suspect) bool { return s.Linearizable.Median > 3*s.Linearizable.Min }
+
+// leaderWaitsToo matters because every linearizable read passes the leader.
+func leaderWaitsToo(s suspect) bool {
+	return slices.ContainsFunc(s.others(), func(m Member) bool { return m.Leader && m.peerDelay() >= slowRoundTrip })
+}
+
+// raftMayBeBusy reports whether anything but the network can delay the leader's round trip to a quorum.
+// Excluding that takes the members' own metrics: without them, slow disks look the same.
+func raftMayBeBusy(s suspect) bool {
+	idle, leader := 0, false
+	for _, m := range s.cluster.Members {
+		if !m.Learner && m.load().FsyncBusy.Or(1) < busyDisk && !impaired(s.cluster.suspect(m)) {
+			idle++
+			leader = leader || m.Leader
+		}
+	}
+	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s)
+}
+
+// tooFewToElect reports whether there is no leader anywhere, and the other members may be unable to
+// vote for another reason.
+func tooFewToElect(s suspect) bool {
+	return !s.cluster.hasLeader() && len(s.cluster.isolated()) < cluster.QuorumSize(s.cluster.voters())
+}
+
+// isolated returns the members that have lost the leader although their disk and their process work.
+func (e Evidence) isolated() (labels []string) {
+	for _, m := range e.Members {
+		if m.Isolated && !impaired(e.suspect(m)) {
+			labels = append(labels, m.Label)
+		}
+	}
+	return labels
+}
+
+func (e Evidence) hasLeader() bool {
+	return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Leader })
 }
 
 func (m Member) fastestRead() float64 {
@@ -81,51 +139,6 @@ func (m Member) fastestRead() float64 {
 // changes, so it explains nothing else.
 func (e Evidence) readsAreSlow() bool {
 	return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Linearizable.Count > 0 && m.Linearizable.Median > e.Limits.Read })
-}
-
-// isolatedMembers finds members that have lost the leader although their disk and their process work.
-func isolatedMembers(e Evidence, earlier findings) []Finding {
-	var labels, figures []string
-	for _, m := range e.Members {
-		if m.Isolated && m.sound(earlier) {
-			labels = append(labels, m.Label)
-			figures = append(figures, m.figure("answers, but has no leader"))
-		}
-	}
-
-	// Without a leader anywhere, the others may be unable to vote for another reason.
-	leads := slices.ContainsFunc(e.Members, func(m Member) bool { return m.Leader })
-	if len(labels) == 0 || !leads && len(labels) < cluster.QuorumSize(e.voters()) {
-		return nil
-	}
-
-	f := Finding{Kind: Network, Text: fmt.Sprintf("Members %s are cut off from their peers: they answer, but have no leader.", display.List(labels)), Figures: figures}
-	if !leads {
-		f.Text = fmt.Sprintf("Members %s answer, but elect no leader: they are cut off from each other, unless all their disks stand still.", display.List(labels))
-	}
-	if len(labels) == 1 {
-		f.Member, f.Text = labels[0], fmt.Sprintf("Member %s is cut off from its peers: it answers, but has no leader.", labels[0])
-	}
-	return []Finding{f}
-}
-
-// raftIsIdle reports whether nothing but the network can delay the leader's round trip to a quorum.
-// That takes the members' own metrics: without them, slow disks look the same.
-func (e Evidence) raftIsIdle(earlier findings) bool {
-	sound, leader := 0, false
-	for _, m := range e.Members {
-		l, measured := m.Load.Get()
-		if measured && !m.Learner && m.sound(earlier) && l.FsyncBusy.Or(1) < busyDisk {
-			sound++
-			leader = leader || m.Leader
-		}
-	}
-	return leader && sound >= cluster.QuorumSize(e.voters()) && !earlier.has(Writes)
-}
-
-// sound reports whether a member runs, and no cause was found on it.
-func (m Member) sound(earlier findings) bool {
-	return !m.stopped() && !earlier.on(m.Label, Maintenance, Disk, LargeReads, CPU)
 }
 
 // peerDelay is how much longer the fastest linearizable read took than the fastest serializable one.
@@ -156,20 +169,4 @@ func readFigures(members ...Member) []string {
 		figures = append(figures, figure)
 	}
 	return figures
-}
-
-// slowPeers finds members that measure long round trips to their peers themselves. etcd takes such a
-// sample every 30 seconds, so only long periods have enough.
-func slowPeers(e Evidence) []Finding {
-	var found []Finding
-	for _, m := range e.Members {
-		if p99, known := m.load().PeerP99.Get(); known && p99 > slowPeerP99 {
-			found = append(found, Finding{
-				Kind: Network, Member: m.Label,
-				Text:    fmt.Sprintf("The network of member %s is slow at times: 1 in 100 round trips to its peers takes %s or longer.", m.Label, display.Seconds(p99)),
-				Figures: []string{m.figure("p99 round trip to its peers is %s", display.Seconds(p99))},
-			})
-		}
-	}
-	return found
 }

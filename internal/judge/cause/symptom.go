@@ -79,7 +79,7 @@ func (e Evidence) slowness() string {
 			return fmt.Sprintf("A sync of member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
 		case l.SlowRequests.Or(0) >= manySlowRequests:
 			return fmt.Sprintf("Member %s took more than 100 ms for each of %.0f requests.", m.Label, l.SlowRequests.Or(0))
-		case e.Limits.FsyncP99 > 0 && l.FsyncP99.Or(0) > e.Limits.FsyncP99, e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
+		case l.fsyncP99Above(e.Limits.FsyncP99), e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
 			return fmt.Sprintf("The syncs of member %s are slow.", m.Label)
 		case l.Defragmenting:
 			return fmt.Sprintf("Member %s does not serve requests.", m.Label)
@@ -88,7 +88,7 @@ func (e Evidence) slowness() string {
 	return ""
 }
 
-// unknownCause says why the evidence shows no cause, and what would.
+// unknownCause says why the evidence shows no cause, and what would. Its figures show what stands out.
 func unknownCause(e Evidence) Finding {
 	f := Finding{Kind: Unknown}
 	labels := func(is func(Member) bool) (all []string) {
@@ -105,8 +105,7 @@ func unknownCause(e Evidence) Finding {
 	paused := labels(func(m Member) bool {
 		return m.Serializable.TimedOut > 0 || m.Serializable.Max >= cluster.MinStallWait.Seconds()/2
 	})
-
-	suspect := labels(func(m Member) bool { return mean(m.load().Fsyncs) > 4*slowSync })
+	fewSlowSyncs := labels(func(m Member) bool { return m.load().Fsyncs.Count < fewProbes && mean(m.load().Fsyncs) > 4*slowSync })
 
 	var why string
 	switch {
@@ -120,17 +119,17 @@ func unknownCause(e Evidence) Finding {
 		why = display.List(paused) + " did not answer for a while, as if the process or the network had been paused; the log would show which"
 	case len(unprobed) > 0:
 		why = "there are too few latency probes of " + display.List(unprobed) + ", which would show a lack of CPU time and a slow network"
-	case len(suspect) > 0:
-		why = "the few syncs of " + display.List(suspect) + " were slow, which is too little to blame the disk; a longer observation would decide it"
+	case len(fewSlowSyncs) > 0:
+		why = "the few syncs of " + display.List(fewSlowSyncs) + " were slow, which is too little to blame the disk; a longer observation would decide it"
 	case e.Election:
-		why = "disks, load and network are normal now; the log would show whether the leadership was moved on purpose"
+		why = "no measurement accounts for it; the log would show whether the leadership was moved on purpose"
 	default:
-		why = "no disk, load or network stands out; the log would show which requests are slow, and what they wait for"
+		why = "the measurements fit none of the known causes; the log would show which requests are slow, and what they wait for"
 	}
 	f.Text = "The cause is unknown: " + why + "."
 
 	for _, m := range e.Members {
-		f.Figures = append(f.Figures, syncFigures(m)...)
+		f.Figures = slices.Concat(f.Figures, workFigures(m), syncFigures(m))
 	}
 	return f
 }

@@ -30,7 +30,7 @@ type suspect struct {
 }
 
 // judge returns the causes that an episode shows. Almost every cause leaves the signs of the others
-// too, so each member gets the one that explains the rest, and only if its signs are strong.
+// too, so each pattern states what must be seen and what rules it out.
 func judge(ep episode) []suspect {
 	total := ep.total()
 	if total.trouble() == 0 {
@@ -38,14 +38,13 @@ func judge(ep episode) []suspect {
 	}
 
 	var found []suspect
-	flooded := isFlood(total)
-	if flooded {
+	if isFlood(total) {
 		found = append(found, suspect{reason: byFlood})
 	}
 
 	var rest []*signs
 	for _, m := range ep.members() {
-		reasons := reasonsOf(ep[m], total, flooded)
+		reasons := reasonsOf(ep[m], total)
 		for _, r := range reasons {
 			found = append(found, suspect{r, m})
 		}
@@ -85,58 +84,116 @@ func longMaintenance(ep episode) []suspect {
 	return found
 }
 
-// reasonsOf returns the causes that act on one member.
-func reasonsOf(s, total *signs, flooded bool) []reason {
-	// A cause must be able to account for a good part of the longest delay.
-	matters := func(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
+// pattern is one way in which the log of a member shows a cause. Two patterns cannot rule each other
+// out, because the compiler rejects variables that depend on each other.
+type pattern struct {
+	reason reason
+	seen   condition   // the evidence of its own
+	unless []condition // each of these rules it out
+}
 
-	if s.defrags.longest >= 100*time.Millisecond && matters(s.defrags) && s.defrags.sum >= s.syncs.sum {
-		return []reason{byDefragmentation}
+// condition asks something about the signs of a member, beside those of all members together.
+type condition func(s, total *signs) bool
+
+func (p pattern) holds(s, total *signs) bool {
+	return p.seen(s, total) && !anyOf(p.unless...)(s, total)
+}
+
+func anyOf(conditions ...condition) condition {
+	return func(s, total *signs) bool {
+		return slices.ContainsFunc(conditions, func(c condition) bool { return c(s, total) })
+	}
+}
+
+var (
+	wasDefragmented = pattern{
+		reason: byDefragmentation,
+		seen:   func(s, _ *signs) bool { return s.defrags.longest >= 100*time.Millisecond && s.matters(s.defrags) },
+		unless: []condition{syncsOutlastDefrags},
+	}
+	syncedSlowly = pattern{
+		reason: bySlowSyncs,
+		seen:   func(s, _ *signs) bool { return s.syncs.n > 0 },
+		unless: []condition{wasDefragmented.holds, floodSlowsSomeSyncs},
+	}
+	readMuch = pattern{
+		reason: byLargeReads,
+		seen:   func(s, total *signs) bool { return s.heavy(s.largeReads, total) },
+		unless: []condition{wasDefragmented.holds},
+	}
+	wroteMuch = pattern{
+		reason: byLargeWrites,
+		seen:   func(s, total *signs) bool { return s.heavy(s.bigWrites, total) && s.bigWrites.n >= s.applies.n },
+		unless: []condition{holdsUpAnyRequest},
+	}
+	wasCompacted = pattern{
+		reason: byCompaction,
+		seen: func(s, _ *signs) bool {
+			return s.compactions.longest >= 500*time.Millisecond && s.inStore() > 0 && s.matters(s.compactions)
+		},
+		unless: []condition{holdsUpAnyRequest, outlastsCompactions},
+	}
+	lackedCPU = pattern{
+		reason: byStarvation,
+		seen:   func(s, _ *signs) bool { return s.starved.n >= 3 && 10*s.starved.n >= s.slow.n },
+		unless: []condition{holdsUpSmallRequests},
+	}
+	committedSlowly = pattern{
+		reason: bySlowCommits,
+		seen:   anyOf(waitedForManyCommits, waitedForOneLongCommit),
+		unless: []condition{holdsUpSmallRequests, lackedCPU.seen},
 	}
 
-	var found []reason
-	if s.syncs.n > 0 && (!flooded || s.syncs.sum >= s.to.Sub(s.from).Seconds()/2) {
-		found = append(found, bySlowSyncs)
+	holdsUpAnyRequest = anyOf(wasDefragmented.holds, syncedSlowly.holds, readMuch.holds, duringFlood)
+	// A line that is cut off may hide a large request or a long compaction.
+	holdsUpSmallRequests = anyOf(holdsUpAnyRequest, wroteMuch.holds, wasCompacted.holds, func(s, _ *signs) bool { return s.cutOff > 0 })
+
+	patterns = []pattern{wasDefragmented, syncedSlowly, readMuch, wroteMuch, wasCompacted, lackedCPU, committedSlowly}
+)
+
+// reasonsOf returns all causes that act on one member.
+func reasonsOf(s, total *signs) (found []reason) {
+	for _, p := range patterns {
+		if p.holds(s, total) {
+			found = append(found, p.reason)
+		}
 	}
+	return found
+}
 
-	// Without traces, a large request that has waited for a disk looks like one that has worked.
-	heavy := func(l load) bool {
-		waited := s.traced == 0 && total.syncs.longest >= l.longest/2
-		return matters(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
-	}
-	if heavy(s.largeReads) {
-		found = append(found, byLargeReads)
-	}
-	if len(found) > 0 || flooded {
-		return found
-	}
+// matters reports whether something can account for a good part of the longest delay.
+func (s *signs) matters(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
 
-	inStore := s.applies.n + s.locked.n
-	switch {
-	case heavy(s.bigWrites) && s.bigWrites.n >= s.applies.n:
-		return []reason{byLargeWrites}
+// heavy reports whether large requests matter. Without traces, one that has waited for a disk looks like
+// one that has worked.
+func (s *signs) heavy(l load, total *signs) bool {
+	waited := s.traced == 0 && total.syncs.longest >= l.longest/2
+	return s.matters(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
+}
 
-	// A slow disk makes a compaction slow too, but then requests are slow for longer than it lasts.
-	case s.compactions.longest >= 500*time.Millisecond && inStore > 0 && matters(s.compactions) && s.to.Sub(s.from).Seconds() <= s.compactions.sum+1:
-		return []reason{byCompaction}
+// inStore counts the small requests that were held up in the database.
+func (s *signs) inStore() int64 { return s.applies.n + s.locked.n }
 
-	// The rest holds only if requests were small and compactions short, which a line that is cut off does not show.
-	case s.cutOff > 0:
-		return nil
+func syncsOutlastDefrags(s, _ *signs) bool { return s.syncs.sum > s.defrags.sum }
 
-	case s.starved.n >= 3 && 10*s.starved.n >= s.slow.n:
-		return []reason{byStarvation}
+func duringFlood(_, total *signs) bool { return isFlood(total) }
 
-	// While the database is committed, writes cannot be applied and reads wait for a lock. A process
-	// that is paused at random spends only a small fraction of its delays there.
-	case s.applies.n >= 3 && 3*inStore >= s.slow.n && 5*s.starved.n < inStore:
-		return []reason{bySlowCommits}
+func floodSlowsSomeSyncs(s, total *signs) bool {
+	return isFlood(total) && s.syncs.sum < s.to.Sub(s.from).Seconds()/2
+}
 
-	// One long commit holds up a single write, and all reads behind it.
-	case inStore >= 5 && 2*inStore >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second:
-		return []reason{bySlowCommits}
-	}
-	return nil
+// outlastsCompactions is the mark of a slow disk, which makes a compaction slow too.
+func outlastsCompactions(s, _ *signs) bool { return s.to.Sub(s.from).Seconds() > s.compactions.sum+1 }
+
+// waitedForManyCommits rests on this: while the database is committed, writes cannot be applied and reads
+// wait for a lock. A process that is paused at random spends only a small fraction of its delays there.
+func waitedForManyCommits(s, _ *signs) bool {
+	return s.applies.n >= 3 && 3*s.inStore() >= s.slow.n && 5*s.starved.n < s.inStore()
+}
+
+// waitedForOneLongCommit is a single write that is held up, and all reads behind it.
+func waitedForOneLongCommit(s, _ *signs) bool {
+	return s.inStore() >= 5 && 2*s.inStore() >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second
 }
 
 // writeRate returns the writes and their bytes a second, or 0 if the period is too short to tell.

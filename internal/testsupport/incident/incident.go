@@ -1,4 +1,5 @@
-// Package incident makes a real cluster slow, in each of the ways that etcd-monitor can name.
+// Package incident makes a real cluster slow, in each of the ways that etcd-monitor can name, and with
+// loads that it cannot.
 //
 //	c := incident.NewCluster(t, "") // or etcdtest.Binary(t, "3.5")
 //	stop := incident.Stage(t, c, cause.Disk, 1)
@@ -39,7 +40,13 @@ const (
 // each member makes about twenty small reads and writes a second, as real clusters always have some.
 func NewCluster(t testing.TB, binary string) *etcdtest.Cluster {
 	t.Helper()
-	c := etcdtest.New(t, etcdtest.Options{Binary: binary, Proxied: true, Fsync: true, LogLevel: "info", QuotaBytes: 8 << 30})
+	return start(t, etcdtest.Options{Binary: binary, Proxied: true})
+}
+
+func start(t testing.TB, o etcdtest.Options) *etcdtest.Cluster {
+	t.Helper()
+	o.Fsync, o.LogLevel, o.QuotaBytes = true, "info", 8<<30
+	c := etcdtest.New(t, o)
 
 	for _, m := range c.Members() {
 		client, key := c.Client(t, m.Endpoint()), Victims+m.Name()

@@ -1,0 +1,125 @@
+package cause
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+const (
+	// manyReadBytes a second are far above those of a large Kubernetes cluster at rest.
+	manyReadBytes = 5 << 20
+	// largeResponse and longRead describe an average read. Reading one key takes microseconds.
+	largeResponse = 100 << 10
+	longRead      = 0.010
+	// manyKeys is the least that a read must visit to take that long without a large response.
+	manyKeys = 1000
+	// slowRequest is the time, in seconds, from which etcd counts a request as slow.
+	slowRequest = 0.100
+	// someReads is a count that is not noise: a few of our own are under way whenever the counter is read.
+	someReads = 3
+)
+
+// Slow requests do not prove large reads, because any fault makes small reads slow too. It takes work,
+// which shows as bytes or as time.
+
+// largeResponses is a member that returns many bytes for each read.
+var largeResponses = sign{
+	kind: LargeReads,
+	seen: func(s suspect) bool {
+		bytes, reads := s.load.readBytes(), s.load.Ranges.Or(0)
+		return (reads > 0 || s.load.calls("KV/Txn") > 0) && bytes >= manyReadBytes && bytes >= largeResponse*reads
+	},
+	unless: []condition{sentSnapshot, replaysHistory, listsLeases},
+	describe: func(s suspect) Finding {
+		return s.finding(s.readerFigures(), "Clients make large reads on member %s: it returns %s a second.", s.Label, display.Bytes(s.load.readBytes()))
+	},
+}
+
+// longReads is a member that spends its time in reads, which it measures since etcd 3.6.
+var longReads = sign{
+	kind: LargeReads,
+	seen: func(s suspect) bool {
+		return hasReaders(s) && works(s) && s.load.RangeBusy.Or(0) >= workingCPU && s.load.meanRead() >= longRead
+	},
+	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp, smallReadsTakeAsLong},
+	describe: func(s suspect) Finding {
+		return s.finding(s.readerFigures(), "Clients make large reads on member %s: one takes %s on average.", s.Label, display.Seconds(s.load.meanRead()))
+	},
+}
+
+// costlyReads stands in for longReads before etcd 3.6. The member works much and mostly serves reads,
+// and requests of its clients are slow while our reads of one key are not.
+var costlyReads = sign{
+	kind: LargeReads,
+	seen: func(s suspect) bool {
+		l := s.load
+		mostlyReads := hasReaders(s) && len(l.Calls) > 0 && l.Calls[0].Name == rangeMethod
+		slowForOthers := l.SlowRequests.Or(0) >= manySlowRequests && s.Serializable.within(slowRequest) && s.Linearizable.within(slowRequest)
+		return !l.RangeBusy.OK && mostlyReads && slowForOthers && worksAlone(s) && l.CPU.Or(0) >= longRead*l.Ranges.Or(0)
+	},
+	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp},
+	describe: func(s suspect) Finding {
+		return s.finding(s.readerFigures(), "Clients make large reads on member %s: it uses %s of CPU time for each.",
+			s.Label, display.Seconds(s.load.CPU.Or(0)/s.load.Ranges.Or(0)))
+	},
+}
+
+var (
+	servesLargeReads = anyOf(largeResponses.holds, longReads.holds, costlyReads.holds)
+	// hasOtherWork is what takes CPU time, and makes small reads wait for it.
+	hasOtherWork = anyOf(maintained, sentSnapshot, manyProposals, sendsManyEvents, checksPasswords, listsLeases)
+)
+
+func hasReaders(s suspect) bool { return s.load.Ranges.Or(0)*s.load.Period >= someReads }
+
+func holdsFewKeys(s suspect) bool { return s.load.Keys.Or(manyKeys) < manyKeys }
+
+func smallReadsTakeAsLong(s suspect) bool { return s.Serializable.typicalDelay() >= s.load.meanRead() }
+
+// worksAlone reports whether a member uses far more CPU time than the others. Writes cost all members
+// about the same, and a read only the one that serves it. Of a single member, that cannot be seen.
+func worksAlone(s suspect) bool {
+	cpu := s.load.CPU.Or(0)
+	if s.alone() {
+		return cpu >= 2*workingCPU
+	}
+	return works(s) && slices.ContainsFunc(s.others(), func(other Member) bool {
+		theirs, known := other.load().CPU.Get()
+		return known && 4*theirs <= cpu
+	})
+}
+
+// replaysHistory reports whether watchers get more events than the writes of the period make. The size
+// of those events is unknown.
+func replaysHistory(s suspect) bool {
+	l := s.load
+	writes := max(l.Puts.Or(0), l.Proposals.Or(0))
+	return l.SlowWatchers.Or(0) > 0 || l.WatchEvents.Or(0) > writes*max(l.Watchers.Or(0), 1)
+}
+
+// meanRead is the seconds that a read of a client took; 0 if there were none.
+func (l Load) meanRead() float64 {
+	if l.Ranges.Or(0) == 0 {
+		return 0
+	}
+	return l.RangeBusy.Or(0) / l.Ranges.Or(0)
+}
+
+// readBytes estimates the bytes a second that a member returns for reads. etcd counts them together with
+// the events of watches and the responses to writes, each of which may carry the previous value too.
+func (l Load) readBytes() float64 {
+	others := l.WrittenBytes.Or(0)
+	if puts := l.Puts.Or(0); puts > 0 {
+		others += 2 * l.WatchEvents.Or(0) * l.WrittenBytes.Or(0) / puts
+	}
+	return max(l.SentBytes.Or(0)-others, 0)
+}
+
+func (s suspect) readerFigures() []string {
+	figures := workFigures(s.Member)
+	if sent, known := s.load.SentBytes.Get(); known {
+		figures = append(figures, s.figure("sends %s a second to clients", display.Bytes(sent)))
+	}
+	return figures
+}

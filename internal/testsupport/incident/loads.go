@@ -1,0 +1,113 @@
+package incident
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// Password is that of root in a cluster under a Load, which needs it for logins.
+const Password = "secret"
+
+// Load is work of clients that no cause describes, or that only resembles one.
+type Load struct {
+	Name string
+	// Method is what the clients call most; "" if that does not show the load.
+	Method string
+	// Writes: the clients write much, so that a flood of writes is a true cause.
+	Writes bool
+
+	workers int
+	prepare func(testing.TB, *clientv3.Client) // may be nil
+	call    func(ctx context.Context, client *clientv3.Client, worker int) error
+}
+
+// Allows reports whether a cause can be true under the load. Any load can use up the CPU time.
+func (l Load) Allows(kind cause.Kind) bool {
+	return kind == cause.Unknown || kind == cause.CPU || (kind == cause.Writes && l.Writes)
+}
+
+// Loads keep one member busy. None of them reads more than one key.
+var Loads = []Load{
+	{Name: "logins", Method: "Auth/Authenticate", workers: 24, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
+		_, err := client.Authenticate(ctx, "root", Password)
+		return err
+	}},
+	{Name: "leases", Method: "Lease/LeaseGrant", workers: 1000, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
+		_, err := client.Grant(ctx, 600)
+		return err
+	}},
+	{Name: "watchers", workers: 4, prepare: openWatches, call: func(ctx context.Context, client *clientv3.Client, _ int) error {
+		_, err := client.Put(ctx, watched, strings.Repeat("v", 2<<10))
+		return err
+	}},
+	{Name: "replays", workers: 8, prepare: writeHistory, call: replayHistory},
+	{Name: "transactions", Writes: true, workers: 50, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+		var puts []clientv3.Op
+		for i := range 128 {
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%d/%d", Flooded, worker, i), "v"))
+		}
+		_, err := client.Txn(ctx).Then(puts...).Commit()
+		return err
+	}},
+	{Name: "large-values", Writes: true, workers: 8, call: func(ctx context.Context, client *clientv3.Client, worker int) error {
+		_, err := client.Put(ctx, fmt.Sprint(Flooded, worker), strings.Repeat("v", 1<<20), clientv3.WithPrevKV())
+		return err
+	}},
+}
+
+// Start returns a cluster of so many members, whose first one is about to get the load. begin starts it.
+func (l Load) Start(t testing.TB, binary string, members int) (c *etcdtest.Cluster, begin func() (stop func())) {
+	t.Helper()
+	c = start(t, etcdtest.Options{Binary: binary, Members: members, Auth: etcdtest.Auth{RootPassword: Password}, ExtraFlags: []string{"--bcrypt-cost=10"}})
+	client := c.Client(t, c.Member(0).Endpoint())
+	if l.prepare != nil {
+		l.prepare(t, client)
+	}
+
+	return c, func() func() {
+		return repeat(t, l.workers, 0, func(ctx context.Context, worker int) error { return l.call(ctx, client, worker) })
+	}
+}
+
+const (
+	watched   = "/app/config"
+	revisions = 200
+)
+
+func openWatches(t testing.TB, client *clientv3.Client) {
+	for range 2000 {
+		responses := client.Watch(t.Context(), watched)
+		go func() {
+			for range responses { //nolint:revive // The events only have to be received.
+			}
+		}()
+	}
+}
+
+func writeHistory(t testing.TB, client *clientv3.Client) {
+	for range revisions {
+		_, err := client.Put(t.Context(), watched, strings.Repeat("v", 100<<10))
+		etcdtest.OK(t, err)
+	}
+}
+
+// replayHistory watches from the first revision, until it has got all that writeHistory wrote.
+func replayHistory(ctx context.Context, client *clientv3.Client, _ int) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	events := 0
+	for response := range client.Watch(ctx, watched, clientv3.WithRev(1)) {
+		if events += len(response.Events); events >= revisions {
+			break
+		}
+	}
+	return ctx.Err()
+}
