@@ -10,7 +10,7 @@ func (v *Verdict) NextFailure() string {
 	switch {
 	case v.Start.IsZero(), !v.Up && !v.HasQuorum.OK:
 		return ""
-	case !v.HasQuorum.OK, !v.Voters.OK, IsTrue(v.HasQuorum) && !toleranceKnown:
+	case !v.HasQuorum.OK, !v.Voters.OK, IsTrue(v.HasQuorum) && !toleranceKnown, IsTrue(v.SplitBrain.Leaders):
 		return "It is not known what one more failure would do."
 	case IsFalse(v.HasQuorum):
 		return v.missing()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
@@ -171,6 +172,7 @@ var noSpaceAsPrinted = []Drill{{
 	},
 }, {
 	Name:    "NOSPACE of a member with a smaller quota, as diagnose and the refusal say",
+	Stages:  []check.ID{check.DatabaseNearQuota},
 	Options: oneIsSmall,
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, newKeys), s.Machine(3)
@@ -199,6 +201,7 @@ var noSpaceAsPrinted = []Drill{{
 	},
 }, {
 	Name:    "NOSPACE of a learner, as diagnose says",
+	Stages:  []check.ID{check.DatabaseNearQuota},
 	Options: withLearner,
 	Run: func(s *Site) {
 		m1, learner := overflow(s, sameKeys), s.Machine(2)
@@ -213,6 +216,7 @@ var noSpaceAsPrinted = []Drill{{
 	},
 }, {
 	Name:    "NOSPACE after a compaction, with authentication and a member down, as diagnose says",
+	Stages:  []check.ID{check.DatabaseNearQuota, check.CertificateExpiring},
 	Options: limited(secured),
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, sameKeys), s.Machine(3)
@@ -226,6 +230,7 @@ var noSpaceAsPrinted = []Drill{{
 	},
 }, {
 	Name:    "NOSPACE with a login for operations and without metrics, as diagnose says",
+	Stages:  []check.ID{check.DatabaseNearQuota, check.BackupsUnreadable},
 	Options: limited(twoLogins),
 	Run: func(s *Site) {
 		m1 := overflow(s, sameKeys)
