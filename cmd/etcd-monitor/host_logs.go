@@ -79,7 +79,11 @@ func (h *onHost) addLogOf(ctx context.Context, m *host.Member, running *logs.Pro
 
 	report, err := logOf(ctx, analysis, amount, m)
 	if err != nil {
-		h.Notes = append(h.Notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
+		notes := &h.Notes
+		if running != nil && running.Serves { // Nothing is amiss with the host.
+			notes = &report.Evidence.Notes
+		}
+		*notes = append(*notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
 	}
 	h.logs = h.logs.WithOwn(report.Evidence, m.Name())
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)

@@ -30,8 +30,13 @@ func (s *Situation) allOnThisHost() bool {
 		return false
 	}
 
+	listed := s.Verdict.List
+	for _, m := range s.Host.Members {
+		listed = slices.Concat(listed, m.Data.Stored.V.Members)
+	}
+
 	addresses := slices.Clone(s.Configured)
-	for _, m := range s.Verdict.List {
+	for _, m := range listed {
 		addresses = append(addresses, m.PeerURLs...)
 	}
 	return !slices.ContainsFunc(addresses, func(address string) bool {
@@ -58,5 +63,5 @@ func (s *Situation) status(site platform.Site) []string {
 	if site.Known() || !s.allOnThisHost() {
 		return site.Status()
 	}
-	return []string{"pgrep -af etcd", "# If it has a container, find that with docker, podman or crictl, and read its log:", "docker ps -a"}
+	return []string{"pgrep -af etcd", "# If it has a container, find that, and read its log. With Docker:", "docker ps -a"}
 }
