@@ -82,8 +82,9 @@ func namesNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 
 	logged := logSizes(t, c)
 	stop := begin()
-	report := diagnosed(t, c, "--username=root", "--password-file="+password)
+	report := diagnosed(t, c, "--username=root", "--password-file="+password, "--duration=10s")
 	stop()
+	t.Log(report.Summary)
 
 	shown := ""
 	for _, found := range report.Causes {
@@ -93,7 +94,7 @@ func namesNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 			t.Errorf("diagnose names %s", causeOn(found.Kind, found.Member))
 		}
 	}
-	if measured := strings.Contains(shown, "busiest methods"); measured && !strings.Contains(shown, load.Method) {
+	if measured := strings.Contains(shown, c.Member(0).Name()+": its busiest methods"); measured && !strings.Contains(shown, load.Method) {
 		t.Errorf("diagnose does not show %s", load.Method)
 	}
 

@@ -174,6 +174,10 @@ func TestJudge(t *testing.T) {
 		{name: "logins beside a few reads", want: "cpu:b", figure: "Auth/Authenticate 15", change: func(s *scene) { logins(s.b, s.lb) }},
 		{name: "logins delay small reads", want: "cpu:b", change: func(s *scene) { logins(s.b, s.lb); s.lb.RangeBusy = cluster.Known(2.0) }},
 		{name: "logins delay syncs", want: "cpu:b", change: func(s *scene) { logins(s.b, s.lb); s.lb.Fsyncs = syncs(200, 80*ms) }},
+		{name: "logins delay syncs on a shared host", want: "unknown:", figure: "Auth/Authenticate", change: func(s *scene) {
+			logins(s.b, s.lb)
+			s.lb.Fsyncs, s.lb.CPU, s.lb.Cores = syncs(200, 20*ms), cluster.Known(0.5), cluster.Known(8.0)
+		}},
 		{name: "logins on the leader are not the network", want: "cpu:a", change: func(s *scene) { s.allSlow(); logins(s.a, s.la) }},
 		{name: "a small database has no long reads", want: "unknown:", change: func(s *scene) {
 			s.lb.CPU, s.lb.RangeBusy, s.lb.SlowRequests, s.lb.Keys = cluster.Known(1.5), cluster.Known(1.4), cluster.Known(40.0), cluster.Known(10.0)
@@ -200,6 +204,11 @@ func TestJudge(t *testing.T) {
 		{name: "writes queue up behind a slow network", want: "network:", change: func(s *scene) {
 			s.allSlow()
 			s.la.Proposals, s.lb.Pending = cluster.Known(400.0), cluster.Known(200.0)
+		}},
+		{name: "too many bytes for the network to be blamed", want: "unknown:", change: func(s *scene) { s.allSlow(); s.la.WrittenBytes = cluster.Known(4e6) }},
+		{name: "too long a queue for the network to be blamed", want: "unknown:", change: func(s *scene) {
+			s.allSlow()
+			s.la.Proposals, s.lb.Pending = cluster.Known(250.0), cluster.Known(400.0)
 		}},
 		{name: "leases are no writes", want: "unknown:", figure: "Lease/LeaseGrant 3000", change: func(s *scene) {
 			s.allSlow()

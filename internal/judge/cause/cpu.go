@@ -81,8 +81,11 @@ func aloneUnderLoad(s suspect) bool { return s.alone() && (manyProposals(s) || s
 // queuesForCPU reports whether a busy process delays its reads about as long as its syncs take. A sync
 // is timed until its goroutine runs again, so such a process measures a slow disk on a fast one.
 func queuesForCPU(s suspect) bool {
-	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1)
-	return busy && s.Serializable.typicalDelay() >= max(noticeable/2, mean(s.load.Fsyncs)/4)
+	delay := s.Serializable.typicalDelay()
+
+	// On a shared host, a busy process gets far less than its cores. Its reads then wait for longer than any commit.
+	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1) || (works(s) && delay > 2*s.load.Commits.Longest())
+	return busy && delay >= max(noticeable/2, mean(s.load.Fsyncs)/4)
 }
 
 func works(s suspect) bool { return s.load.CPU.Or(0) >= workingCPU }

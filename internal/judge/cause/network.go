@@ -105,7 +105,13 @@ func raftMayBeBusy(s suspect) bool {
 			leader = leader || m.Leader
 		}
 	}
-	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s)
+	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s) || writesQueue(s)
+}
+
+// writesQueue reports whether messages between members may wait behind writes, also if those are too few for
+// a flood. Distance delays a write by at most three round trips.
+func writesQueue(s suspect) bool {
+	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueOutlasts(4)
 }
 
 // tooFewToElect reports whether there is no leader anywhere, and the other members may be unable to

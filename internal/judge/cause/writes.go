@@ -51,13 +51,17 @@ func manyProposals(s suspect) bool {
 }
 
 // longQueue reports whether writes wait for each other. They also queue up behind a slow disk or network,
-// but then each waits for only a few syncs or round trips. The time in a queue is its length divided by its rate.
-func (e Evidence) longQueue() bool {
+// but then each waits for only a few syncs or round trips.
+func (e Evidence) longQueue() bool { return e.queueOutlasts(10) }
+
+// queueOutlasts reports whether many writes wait for longer than so many of the slowest steps take. The time
+// in a queue is its length divided by its rate.
+func (e Evidence) queueOutlasts(steps float64) bool {
 	pending, rate := 0.0, e.writeSource().load().Proposals.Or(0)
 	for _, m := range e.Members {
 		pending += m.load().Pending.Or(0)
 	}
-	return pending >= manyPending && rate >= manyWrites/10 && pending/rate >= 10*e.slowestStep()
+	return pending >= manyPending && rate >= manyWrites/10 && pending/rate >= steps*e.slowestStep()
 }
 
 // slowestStep is the seconds of a round trip to a quorum or of a WAL fsync, whichever takes longest.
