@@ -144,7 +144,7 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.19x10'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}

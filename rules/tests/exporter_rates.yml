@@ -178,7 +178,7 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
-      - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.15x20'}
+      - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.128x20'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}

@@ -57,7 +57,7 @@ tests:
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{cluster="was slow",job="etcd",instance="1",To="aa",le="+Inf"}', values: '0+60x30'}
     promql_expr_test:
       # Slow for 20 minutes, which counts for one more, and is kept for six.
-      - {eval_time: 27m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}, {labels: '{cluster="was slow"}', value: 1}]}
+      - {eval_time: 26m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}, {labels: '{cluster="was slow"}', value: 1}]}
       - {eval_time: 28m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerPeerRoundTripSlow",alertstate="firing"})', exp_samples: [{labels: '{cluster="above"}', value: 1}]}
 
   - name: if two scrapers disagree on a member, the slower value counts
