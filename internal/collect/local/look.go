@@ -97,7 +97,7 @@ func survey() *machine {
 	m.processes = readProcesses(m.accounts)
 	m.readNetwork()
 
-	m.units = m.readUnits()
+	m.units = slices.DeleteFunc(m.readUnits(), m.overreaches)
 	m.findStaticPods()
 	m.findDistributions()
 	for _, u := range m.units {

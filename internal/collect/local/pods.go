@@ -221,6 +221,10 @@ func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
 // lastLogs returns the log of the container that wrote last, as the CRI keeps it. A pod has a directory for
 // each version of its manifest, and a file for each restart.
 func lastLogs(namespace, pod, container string) []string {
+	if strings.Contains(namespace+pod+container, "/") { // The kubelet rejects such a name, which could lead to any file.
+		return nil
+	}
+
 	var newest []string
 	var written int64
 	for _, file := range glob("/var/log/pods/" + namespace + "_" + pod + "-*/" + container + "/*.log") {

@@ -243,11 +243,9 @@ func bareProcess(p *process) *candidate {
 	c.Foreign, c.OwnNetwork = p.user.ID != 0 && p.user.ID != os.Geteuid(), !p.shares("net")
 	c.InContainer = !p.shares("mnt")
 
-	if !c.Foreign {
-		c.Site.Name = platform.Infer(c.Settings.Value("cert-file"))
-		if c.Site.Name != platform.RKE1 { // Any other would have been found by its definition.
-			c.Site.Name = ""
-		}
+	// Any other platform would have been found by its definition.
+	if !c.Foreign && c.InContainer && platform.Infer(c.Settings.Value("cert-file")) == platform.RKE1 {
+		c.Site.Name = platform.RKE1
 	}
 	if !c.confined() {
 		c.dir, _ = os.Readlink(p.path("cwd")) // Without it, relative paths count from the root.

@@ -133,6 +133,25 @@ func (m *machine) trusts(files ...string) bool {
 	return true
 }
 
+// overreaches reports whether a unit names a file of variables that one of its authors may not read. The host then says so.
+func (m *machine) overreaches(u *unit) bool {
+	for _, named := range u.service["EnvironmentFile"] {
+		for _, file := range glob(strings.TrimPrefix(named.Text, "-")) {
+			if why := m.withheldFrom(named, file); why != "" {
+				m.note("%s is not believed, because it names %s: %s.", u.files[0], file, why)
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// withheldFrom is withheld for reading a file that a line of a unit names.
+func (m *machine) withheldFrom(line host.Word, file string) (why string) {
+	in := m.accounts.influenceOn(line.Origin.File, host.User{})
+	return m.withheld(slices.Concat(in.linkers, in.authors), need{file, toRead})
+}
+
 // withheld says why root must not use these files: one of the users who can choose their paths lacks a permission, and
 // would borrow it from us. It returns "" if none does.
 func (m *machine) withheld(authors []host.User, needed ...need) (why string) {

@@ -126,7 +126,8 @@ func (m *machine) addUnit(u *unit, s service, program string, settings host.Sett
 
 	c.Log.Unit = u.name
 	for _, key := range []string{"StandardOutput", "StandardError"} { // The second is inherited from the first.
-		if how, file, _ := strings.Cut(u.last(key).Text, ":"); how == "file" || how == "append" || how == "truncate" {
+		how, file, _ := strings.Cut(u.last(key).Text, ":")
+		if (how == "file" || how == "append" || how == "truncate") && m.withheldFrom(u.last(key), file) == "" {
 			c.Log.Files = []string{file}
 		}
 	}

@@ -201,6 +201,18 @@ func TestALinkBorrowsNothingFromRoot(t *testing.T) {
 	}
 }
 
+func TestAUnitBorrowsNothingFromRoot(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Write("/run/private/secret.env", "ETCD_NAME=the-secret\n")
+
+	m.Run("chown etcd " + unitFile + "; echo StandardOutput=append:/run/private/secret.env >>" + unitFile)
+	m.expectNothingOf("/run/private", "Found node-a")
+	m.Run("echo EnvironmentFile=/run/private/secret.env >>" + unitFile)
+	m.expectNothingOf("/run/private", "is not believed")
+}
+
 func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
