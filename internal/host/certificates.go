@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"crypto/x509"
 	"slices"
 	"strings"
@@ -12,8 +13,15 @@ const Pinned = "/proc/self/fd/"
 
 // Signed reports whether one of the authorities has signed a certificate, through those that follow it. Its dates do not count.
 func Signed(chain, authorities []*x509.Certificate) bool {
-	for i, c := range chain {
-		vouches := func(a *x509.Certificate) bool { return a.Equal(c) || c.CheckSignatureFrom(a) == nil }
+	left := 100 // Go's verifier checks no more signatures either.
+	for i, c := range chain[:min(len(chain), left)] {
+		vouches := func(a *x509.Certificate) bool {
+			if a.Equal(c) || !bytes.Equal(c.RawIssuer, a.RawSubject) {
+				return a.Equal(c)
+			}
+			left--
+			return left >= 0 && c.CheckSignatureFrom(a) == nil
+		}
 		if slices.ContainsFunc(authorities, vouches) {
 			return true
 		}

@@ -36,6 +36,17 @@ var onlyInFile = []string{
 	"allowed-cn", "allowed-hostname", "skip-client-san-verification",
 }
 
+// onlyFlags are those for which the file has no key in that place, at least in the later versions. We say nothing
+// of such a key, and etcd passes over it.
+var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
+	peer-skip-client-san-verification experimental-peer-skip-client-san-verification experimental-snapshot-catchup-entries
+	raft-read-timeout raft-write-timeout socket-reuse-address socket-reuse-port config-file version
+	discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints discovery-fallback discovery-insecure-skip-tls-verify
+	discovery-insecure-transport discovery-keepalive-time discovery-keepalive-timeout discovery-key discovery-password
+	discovery-request-timeout discovery-token discovery-user
+	cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts
+	peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv`)
+
 // Keys returns the settings in a configuration file of etcd. Its error says why etcd rejects the file, unless it is
 // [ErrUnread].
 func Keys(file string, text []byte) (keys []Setting, err error) {
@@ -82,15 +93,17 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 			keys = append(keys, s)
 		}
 	}
-	return bounded(slices.DeleteFunc(keys, func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) })), nil
+
+	passedOver := func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) || slices.Contains(onlyFlags, s.Name) }
+	return bounded(slices.DeleteFunc(keys, passedOver)), nil
 }
 
 // TakesLines reports whether etcd would see a key in a line after the end of its configuration file. That is not
 // so in JSON, below indented keys, or after the end of the first document.
 func TakesLines(text []byte) bool {
-	const key = "test.outputdir" // It has the name of a flag, so it is kept however many keys there are.
-	keys, err := Keys("", slices.Concat(text, []byte("\n"+key+": true\n")))
-	return err == nil && len(keys) > 0 && keys[len(keys)-1].Name == key
+	const value = "in the last line"
+	keys, err := Keys("", slices.Concat(text, []byte("\nname: "+value+"\n")))
+	return err == nil && len(keys) > 0 && keys[len(keys)-1].Value.Is(value)
 }
 
 // keyOf ignores the case of a key, as the package json does, through which etcd reads the file.

@@ -121,6 +121,9 @@ func NewSettings(args, environment []Word) Settings {
 	}
 
 	s.All = bounded(given)
+	if file, named := s.ConfigFile(); named && file.Value.Unknown() {
+		s.Partial, s.Presumed = true, true
+	}
 	return s
 }
 

@@ -64,7 +64,7 @@ func (m *machine) inspectFiles(c *candidate) {
 	}
 	if outputs := logFilesOf(c.Settings); len(outputs) > 0 {
 		path := m.pathOf(c, outputs[0], true, func(path string) []need { return []need{{path, toChange}} })
-		path.NoDirectory = path.Missing && existingAbove(path.OnHost) != filepath.Dir(path.OnHost)
+		path.NoDirectory = path.Missing && existingAbove(path.OnHost) != filepath.Dir(path.OnHost) && !c.mayProvide(path.OnHost, true)
 		c.Files["log-outputs"] = host.File{Path: path}
 	}
 }

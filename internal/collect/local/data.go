@@ -21,13 +21,14 @@ const scanLimit = 30 * time.Second
 
 // inspectData looks at the data directory from outside, and reads who its member is if that does not run.
 func (m *machine) inspectData(ctx context.Context, c *candidate) {
-	name := c.Settings.Value("data-dir")
+	name := cmp.Or(c.Settings.Value("data-dir"), c.InUse().Value("data-dir"))
 	if name == "" {
 		c.Data.Unchecked = "its path is only known when etcd starts"
 		return
 	}
 
-	walDir := c.at(cmp.Or(c.Settings.Value("wal-dir"), filepath.Join(name, "member/wal")))
+	wal := cmp.Or(c.Settings.Value("wal-dir"), c.InUse().Value("wal-dir"))
+	walDir := c.at(cmp.Or(wal, filepath.Join(name, "member/wal")))
 	logs := filesIn(walDir, ".wal")
 	d := &c.Data
 	d.Path, d.WALDir, d.HasLog = m.pathOf(c, name, true, func(dir string) []need { return neededIn(dir, walDir, logs) }), walDir, len(logs) > 0
@@ -35,7 +36,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		return
 	}
 	c.Site.DataDir = d.OnHost
-	if !strings.HasPrefix(filepath.Clean(walDir), filepath.Join(d.OnHost, "member")+"/") && c.Settings.Value("wal-dir") != "" {
+	if !strings.HasPrefix(filepath.Clean(walDir), filepath.Join(d.OnHost, "member")+"/") && wal != "" {
 		c.Site.WALDir = walDir
 	}
 
@@ -56,7 +57,11 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	if c.Process == nil {
 		d.Elsewhere = dataElsewhere(ctx, &c.Member, func(dir string) bool { return m.mayLend(c, dir+"/member", toChange|toEnter) })
 	}
-	if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
+
+	// Without its log, intact data would look damaged.
+	if !d.HasLog && (walDir == "" || c.InUse().Get("wal-dir").Value.Unknown()) {
+		d.Unchecked = "the path of its write-ahead log is only known when etcd starts"
+	} else if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
 		if err := inspect(ctx, d, datadir.Identity); err != nil {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
 		}

@@ -277,15 +277,13 @@ func (m *machine) findMicroK8s() {
 
 	var args []host.Word
 	revision, _ := filepath.EvalSymlinks(data) // The file below it was read.
-	snap := variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}
-	for _, w := range split(text, host.Origin{File: file, Line: 1}, true) {
-		if w.Origin.File != "" {
-			args = append(args, snap.expand(w, inShell))
-		}
+	snap := newEnvironment(variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}...)
+	for lines := newScript(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
+		args = append(args, lines.command()...)
 	}
 
 	c := &candidate{program: "/snap/microk8s/current/etcd"}
-	c.Definition, c.Wanted, c.Settings, c.User = file, true, host.NewSettings(args, nil), cluster.Known(host.User{Name: "root"})
+	c.Definition, c.Wanted, c.Settings, c.User = file, true, snap.settings(args), cluster.Known(host.User{Name: "root"})
 	c.Site = platform.Site{Name: platform.MicroK8s, Unit: "snap.microk8s.daemon-etcd"}
 	c.Log.Unit = c.Site.Unit
 	m.found = append(m.found, c)

@@ -94,21 +94,21 @@ type accounts struct {
 
 func readAccounts() accounts {
 	a := accounts{groups: map[string]int{}, complete: true}
-	for _, fields := range table("/etc/passwd", func(line string) []string { return strings.Split(line, ":") }) {
-		if len(fields) > 3 {
-			a.users = append(a.users, host.User{Name: fields[0], ID: number(fields[2]), Group: number(fields[3])})
-		}
-	}
-
-	for _, fields := range table("/etc/group", func(line string) []string { return strings.Split(line, ":") }) {
+	fieldsOf := func(line string) []string { return strings.Split(line, ":") }
+	groupsOf := map[string][]int{}
+	for _, fields := range table("/etc/group", fieldsOf) {
 		if len(fields) < 4 {
 			continue
 		}
 		a.groups[fields[0]] = number(fields[2])
-		for i := range a.users {
-			if slices.Contains(strings.Split(fields[3], ","), a.users[i].Name) {
-				a.users[i].Groups = append(a.users[i].Groups, number(fields[2]))
-			}
+		for name := range strings.SplitSeq(fields[3], ",") {
+			groupsOf[name] = append(groupsOf[name], a.groups[fields[0]])
+		}
+	}
+
+	for _, fields := range table("/etc/passwd", fieldsOf) {
+		if len(fields) > 3 {
+			a.users = append(a.users, host.User{Name: fields[0], ID: number(fields[2]), Group: number(fields[3]), Groups: groupsOf[fields[0]]})
 		}
 	}
 

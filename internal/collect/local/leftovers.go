@@ -25,10 +25,10 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 		defined = c.Settings
 	}
 	next, running := defined.Get(host.ForceNewCluster), c.InUse().Get(host.ForceNewCluster)
-	mentioned := slices.ContainsFunc(defined.All, func(s host.Setting) bool { return s.Name == host.ForceNewCluster })
+	mentioned := slices.ContainsFunc(defined.All, func(s host.Setting) bool { return s.Name == host.ForceNewCluster && s.Origin != ofTheManager })
 
 	switch {
-	case next.On() && (fromFile || c.Definition != ""):
+	case next.On() && next.Origin != ofTheManager && (fromFile || c.Definition != ""):
 		c.Forced = &host.Leftover{Setting: next}
 	case fromFile:
 	case inSystemd.loaded.On():
@@ -50,33 +50,29 @@ type remembered struct {
 }
 
 // askSystemd looks at the variables for all units, and at the unit as it was loaded if its files are newer.
-func askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) {
+func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) {
 	if unit == "" || !exists("/run/systemd/system") {
 		return r
 	}
+	r.global, r.unknown = host.NewSettings(nil, m.manager.all()).Get(host.ForceNewCluster), m.manager.open
+	if !outdated {
+		return r
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
+	out, err := system(ctx, maxFile, "systemctl", "show", "--property=Environment,ExecStart", "--", unit+".service")
 
-	ask := func(where string, args ...string) host.Setting {
-		out, err := system(ctx, maxFile, "systemctl", args...)
-		r.unknown = r.unknown || err != nil
-
-		var flags, environment []host.Word
-		for text := range strings.FieldsSeq(string(out)) {
-			w := host.Word{Text: strings.TrimPrefix(text, "Environment="), Origin: host.Origin{File: where}}
-			if strings.HasPrefix(strings.TrimLeft(text, "-"), host.ForceNewCluster) {
-				flags = append(flags, w)
-			} else if strings.HasPrefix(w.Text, "ETCD_FORCE_") {
-				environment = append(environment, w)
-			}
+	var flags, environment []host.Word
+	for text := range strings.FieldsSeq(string(out)) {
+		w := host.Word{Text: strings.TrimPrefix(text, "Environment="), Origin: host.Origin{File: "the unit as systemd has loaded it"}}
+		if strings.HasPrefix(strings.TrimLeft(text, "-"), host.ForceNewCluster) {
+			flags = append(flags, w)
+		} else if strings.HasPrefix(w.Text, "ETCD_FORCE_") {
+			environment = append(environment, w)
 		}
-		return host.NewSettings(flags, environment).Get(host.ForceNewCluster)
 	}
-
-	r.global = ask("systemctl show-environment", "show-environment")
-	if outdated {
-		r.loaded = ask("the unit as systemd has loaded it", "show", "--property=Environment,ExecStart", "--", unit+".service")
-	}
+	r.loaded, r.unknown = host.NewSettings(flags, environment).Get(host.ForceNewCluster), r.unknown || err != nil
 	return r
 }
 

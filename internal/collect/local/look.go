@@ -36,6 +36,7 @@ type machine struct {
 	host.Host
 
 	accounts  accounts
+	manager   *environment // of systemd, for all units
 	units     []*unit
 	processes []*process
 	found     []*candidate
@@ -49,7 +50,11 @@ type candidate struct {
 	program string   // the binary of its next start, if that is on the host
 	image   string   // of its pod
 	dir     string   // its working directory
-	volumes []volume // nil unless it is a static pod
+	volumes []volume // nil if it has the files of the host
+	// provided are the directories in which something may create files or change their owners before each start.
+	provided []string
+	// apart says that it may have other files or permissions than we see, also while it runs.
+	apart bool
 	// authors are the users, besides root and us, who can write its settings.
 	authors []host.User
 	// lends reports whether we may read a file to connect to it.
@@ -67,7 +72,8 @@ func Look(ctx context.Context) *host.Host {
 		return &host.Host{Notes: []string{"This host was not looked at: that works only on Linux."}}
 	}
 
-	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(), nil })
+	manager := managerEnvironment(ctx)
+	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(manager), nil })
 	if err != nil {
 		return &host.Host{Notes: []string{fmt.Sprintf("This host was not looked at: %v.", err)}}
 	}
@@ -92,8 +98,8 @@ func Look(ctx context.Context) *host.Host {
 }
 
 // survey finds the members, and reads their definitions.
-func survey() *machine {
-	m := &machine{accounts: readAccounts()}
+func survey(manager *environment) *machine {
+	m := &machine{manager: manager, accounts: readAccounts()}
 	m.processes = readProcesses(m.accounts)
 	m.readNetwork()
 
@@ -129,20 +135,17 @@ func (m *machine) note(format string, args ...any) {
 func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error) {
 	plain := c.Member
 	state := unitState(ctx, c.Site.Unit)
-	inSystemd := askSystemd(ctx, c.Site.Unit, state.outdated)
+	inSystemd := m.askSystemd(ctx, c.Site.Unit, state.outdated)
 
 	member, err := within(ctx, lookLimit, func() (*host.Member, error) {
 		if c.process != nil {
-			copied := *c.Process
-			c.Process = &copied
-		}
-		if c.process != nil && c.Generated { // We do not see what would differ.
-			c.Settings = c.Process.Settings
+			c.followProcess()
 		}
 
 		reach := m.reachOf(&c)
 		look := func() {
 			m.readConfigFiles(&c)
+			c.noteUnknown()
 			c.findForced(plain.Settings, inSystemd)
 			m.inspectFiles(&c)
 			m.inspectData(ctx, &c)

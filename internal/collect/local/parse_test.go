@@ -21,7 +21,7 @@ func outline(words []host.Word) string {
 func commandOf(text string) []host.Word {
 	u := &unit{name: "etcd@a", service: map[string][]host.Word{}}
 	u.parse("unit", text)
-	return new(machine).serviceOf(u).command
+	return (&machine{manager: newEnvironment()}).serviceOf(u).command
 }
 
 func TestCommandOfAUnit(t *testing.T) {
@@ -65,8 +65,8 @@ func TestEtcdInACommand(t *testing.T) {
 		}
 
 		got := ""
-		if _, settings, ok := etcdIn(command, nil); ok {
-			got = map[bool]string{true: "?", false: settings.Value("name")}[settings.Get("name").Value.Unknown()]
+		if l, ok := etcdIn(command, newEnvironment()); ok {
+			got = map[bool]string{true: "?", false: l.settings.Value("name")}[l.settings.Get("name").Value.Unknown() || l.settings.Presumed]
 		}
 		if got != c.name {
 			t.Errorf("%q has the name %q, want %q", c.command, got, c.name)
@@ -90,8 +90,8 @@ func FuzzDefinitions(f *testing.F) {
 			t.Errorf("%q is not within %d lines", outline(words), lines)
 		}
 
-		etcdIn(commandOf(text), environment)
-		etcdInScript(host.Word{Text: text, Origin: host.Origin{File: "file"}}, environment)
+		etcdIn(commandOf(text), newEnvironment(environment...))
+		etcdInScript(host.Word{Text: text, Origin: host.Origin{File: "file"}}, newEnvironment(environment...))
 		parseSocket(text)
 		withoutK0s([]byte(text))
 		if top, err := host.ParseYAML("file", []byte(text)); err == nil {

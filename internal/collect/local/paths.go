@@ -31,6 +31,9 @@ func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
 // locate returns where we find a path of the member's settings, and the volume that has it. The path is "" if
 // none has. Outside of a pod, the volume is the root directory.
 func (c *candidate) locate(name string) (string, volume) {
+	if !filepath.IsAbs(name) && c.dir == unresolved {
+		return "", volume{inside: unresolved}
+	}
 	if !filepath.IsAbs(name) && !c.confined() {
 		name = filepath.Join("/", c.dir, name)
 	}
@@ -61,7 +64,9 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 	at, v := c.locate(name)
 	p := host.Path{Name: name, OnHost: at, ReadOnly: v.readOnly}
 	if at == "" {
-		if v.inside != "" {
+		if v.inside == unresolved {
+			p.Unchecked = "its working directory is only known when etcd starts"
+		} else if v.inside != "" {
 			p.Unchecked = "its volume is not a directory of the host"
 		}
 		return p
@@ -81,7 +86,11 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 		p.Denied = errors.Is(err, fs.ErrPermission) && !c.confined()
 	}
 
-	if user, known := c.User.Get(); known && user.ID != 0 && !c.confined() && len(needed) > 0 {
+	provided := c.mayProvide(at, created)
+	if provided && p.Missing && !created {
+		p.Unchecked = "it is missing, but may be provided when etcd starts"
+	}
+	if user, known := c.User.Get(); known && !provided && user.ID != 0 && !c.confined() && len(needed) > 0 {
 		var err error
 		if p.Refused, err = m.refusal(user, v.onHost, needed); err != nil {
 			c.unchecked("The permissions of its user", err)

@@ -22,7 +22,7 @@ const (
 	kubeletConfig  = "/var/lib/kubelet/config.yaml"
 )
 
-// volume is a mount of a static pod.
+// volume is a mount of a static pod, or of a unit.
 type volume struct {
 	inside, onHost string // onHost is "" unless it is a hostPath
 	readOnly       bool
@@ -94,7 +94,10 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	c.Definition, c.Wanted, c.Site = file, true, platform.Site{Name: platformOfManifest(content), Manifest: file}
 	c.User = cluster.Known(host.User{Name: "root"})
 	top, err := host.ParseYAML(file, content)
-	if err != nil {
+	if errors.Is(err, host.ErrUnread) {
+		m.unread(file, err)
+		return nil, ""
+	} else if err != nil {
 		c.Settings.Partial = true
 		c.Flaws = []host.Flaw{{Text: "the kubelet ignores its manifest: " + err.Error(), Fatal: true, Mend: "Correct the YAML there. Indent with spaces only."}}
 		if !strings.Contains(filepath.Base(file), "etcd") {
@@ -109,9 +112,9 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 		return nil, ""
 	}
 	container := host.At(spec, "containers").Content[i]
-	c.image, c.dir, c.OwnNetwork = host.At(container, "image").Value, host.At(container, "workingDir").Value, host.At(spec, "hostNetwork").Value != "true"
-	c.Prepared = len(host.At(spec, "initContainers").Content) > 0
+	c.image, c.OwnNetwork = host.At(container, "image").Value, !host.IsTrue(host.At(spec, "hostNetwork"))
 	c.readVolumes(spec, container)
+	c.Prepared = c.Prepared || len(host.At(spec, "initContainers").Content) > 0
 	m.readPodUser(c, spec, container)
 
 	namespace, name := cmp.Or(host.At(top, "metadata", "namespace").Value, "default"), host.At(top, "metadata", "name").Value
@@ -139,7 +142,7 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 		if n.Style&yaml.LiteralStyle != 0 {
 			w.Origin.Line++
 		}
-		if n.Kind != 0 && !host.IsText(n) && n.ShortTag() != "!!null" {
+		if !host.IsText(n) {
 			flaws = append(flaws, host.Flaw{
 				Origin: w.Origin, Text: "the kubelet ignores its manifest, in which a value is not a string", Fatal: true,
 				Mend: "Write " + w.Origin.String() + " as one string: a flag as --name=value, and a number in quotes.",
@@ -148,38 +151,43 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 		return w
 	}
 
-	var environment variables
+	env := newEnvironment()
+	env.presumed = host.At(container, "envFrom").Kind != 0
 	for _, v := range host.At(container, "env").Content {
 		w := word(host.At(v, "value"), host.At(v, "name").Value+"=")
 		w.Origin.Line, w.Unresolved = cmp.Or(w.Origin.Line, v.Line), host.At(v, "valueFrom").Kind != 0
-		environment = append(environment, environment.expand(w, inPod))
+		env.set(env.expand(w, inPod))
 	}
 
 	var command []host.Word
 	for _, n := range slices.Concat(host.At(container, "command").Content, host.At(container, "args").Content) {
-		if w := word(n, ""); strings.Contains(w.Text, "\n") { // A script has its own $(...).
-			command = append(command, w)
-		} else {
-			command = append(command, environment.expand(w, inPod))
-		}
+		command = append(command, env.expand(word(n, ""), inPod))
 	}
 
-	_, settings, ok := etcdIn(command, environment)
-	if ok {
-		c.Settings, c.Flaws = settings, flaws
-		if cert := environment.value("ETCDCTL_CERT"); cert != "" {
-			c.clientPairs = []pair{{cert: cert, key: environment.value("ETCDCTL_KEY"), inside: true}}
-		}
+	l, ok := etcdIn(command, env)
+	if !ok {
+		return false
 	}
-	return ok
+	c.Settings, c.Flaws, c.Prepared, c.dir = l.settings, flaws, l.scripted, host.At(container, "workingDir").Value
+	if _, fromFile := c.Settings.ConfigFile(); l.scripted { // It may write files, also outside of the volumes.
+		c.Settings.Presumed, c.dir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{inside: "/"}}
+	}
+	if all := env.all(); all.value("ETCDCTL_CERT") != "" {
+		c.clientPairs = []pair{{cert: all.value("ETCDCTL_CERT"), key: all.value("ETCDCTL_KEY"), inside: true}}
+	}
+	return true
 }
 
 func (c *candidate) readVolumes(spec, container *yaml.Node) {
-	all := host.At(spec, "volumes").Content
+	hostPaths := map[string][2]*yaml.Node{}
+	for _, v := range host.At(spec, "volumes").Content {
+		hostPaths[host.At(v, "name").Value] = [2]*yaml.Node{host.At(v, "hostPath", "path"), host.At(v, "hostPath", "type")}
+	}
+
 	for _, mount := range host.At(container, "volumeMounts").Content {
 		name := host.At(mount, "name").Value
-		i := slices.IndexFunc(all, func(v *yaml.Node) bool { return host.At(v, "name").Value == name })
-		if i < 0 {
+		hostPath, defined := hostPaths[name]
+		if !defined {
 			c.Flaws = append(c.Flaws, host.Flaw{
 				Origin: host.Origin{File: c.Definition, Line: mount.Line}, Fatal: true,
 				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " and does not have it",
@@ -187,10 +195,10 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 			continue
 		}
 
-		v := volume{inside: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.At(mount, "readOnly").Value == "true"}
-		if path := host.At(all[i], "hostPath", "path"); path.Value != "" {
+		const maxPath = 4096 // as in Linux
+		v := volume{inside: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.IsTrue(host.At(mount, "readOnly"))}
+		if path, kind := hostPath[0], hostPath[1].Value; path.Value != "" && len(path.Value) < maxPath && host.At(mount, "subPathExpr").Value == "" {
 			v.onHost = filepath.Join(path.Value, host.At(mount, "subPath").Value)
-			kind := host.At(all[i], "hostPath", "type").Value
 			if _, err := os.Stat(path.Value); errors.Is(err, fs.ErrNotExist) && (kind == "Directory" || kind == "File") {
 				c.Flaws = append(c.Flaws, host.Flaw{
 					Origin: host.Origin{File: c.Definition, Line: path.Line}, Fatal: true,
@@ -200,9 +208,12 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 		}
 		c.volumes = append(c.volumes, v)
 	}
+	deepestFirst(c.volumes)
+}
 
-	// The deepest mount hides the others.
-	slices.SortStableFunc(c.volumes, func(a, b volume) int { return cmp.Compare(len(b.inside), len(a.inside)) })
+// deepestFirst sorts mounts so that the first with a path hides the others.
+func deepestFirst(volumes []volume) {
+	slices.SortStableFunc(volumes, func(a, b volume) int { return cmp.Compare(len(b.inside), len(a.inside)) })
 }
 
 func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
@@ -214,6 +225,9 @@ func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
 	user := host.User{ID: id, Group: max(number(setting("runAsGroup")), 0), Name: m.accounts.name(id)}
 	for _, group := range host.At(spec, "securityContext", "supplementalGroups").Content {
 		user.Groups = append(user.Groups, number(group.Value))
+	}
+	if group := number(host.At(spec, "securityContext", "fsGroup").Value); group >= 0 {
+		user.Groups = append(user.Groups, group)
 	}
 	c.User = cluster.Known(user)
 }

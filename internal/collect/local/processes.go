@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -139,6 +140,34 @@ func (p *process) settings() host.Settings {
 // run makes a process that of a member.
 func (c *candidate) run(p *process, settings host.Settings) {
 	p.taken, c.process, c.Process = true, p, &host.Process{PID: p.pid, Started: p.started(), Settings: settings}
+}
+
+// followProcess takes from the process what the files of a member leave unknown. It shares nothing with the
+// candidate that it was copied from.
+func (c *candidate) followProcess() {
+	copied := *c.Process
+	c.Process = &copied
+
+	if c.Generated || c.Settings.Presumed { // We do not see what would differ.
+		c.Settings = c.Process.Settings
+	}
+	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.dir == unresolved && c.volumes == nil {
+		c.dir = dir
+	}
+}
+
+// noteUnknown says which settings are not checked, because only the start of etcd would show them.
+func (c *candidate) noteUnknown() {
+	var names []string
+	for _, s := range c.Settings.Unknown() {
+		names = append(names, "--"+s.Name)
+	}
+
+	if c.Settings.Presumed {
+		c.unchecked("Its settings", errors.New("only its start shows what etcd is given"))
+	} else if len(names) > 0 {
+		c.unchecked(display.List(names), errors.New("only its start shows what etcd is given there"))
+	}
 }
 
 // findProcesses gives the definitions their processes, and makes a member of each that is left.

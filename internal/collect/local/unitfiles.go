@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -26,8 +27,10 @@ type unit struct {
 	name    string   // without .service
 	files   []string // the unit first
 	enabled bool
+	unread  bool // one of its files
 	// service has the assignments of each key in [Service], since the last one that emptied it.
 	service map[string][]host.Word
+	scripts cluster.Opt[bool] // see runsScripts
 }
 
 func (u *unit) last(key string) host.Word {
@@ -35,6 +38,21 @@ func (u *unit) last(key string) host.Word {
 		return values[len(values)-1]
 	}
 	return host.Word{}
+}
+
+// words returns the words in all assignments of these keys.
+func (u *unit) words(keys ...string) (all []host.Word) {
+	for _, key := range keys {
+		for _, assignment := range u.service[key] {
+			all = append(all, words(assignment)...)
+		}
+	}
+	return all
+}
+
+// on reports whether a boolean is true.
+func (u *unit) on(key string) bool {
+	return slices.Contains([]string{"1", "yes", "y", "true", "t", "on"}, strings.ToLower(u.last(key).Text))
 }
 
 // readUnits reads the services that may have to do with etcd.
@@ -72,9 +90,17 @@ func (m *machine) readUnits() (units []*unit) {
 }
 
 func (m *machine) readUnit(name, file string, enabled bool) *unit {
+	// etcd-.service has the drop-ins for all units whose names begin so.
+	owners := []string{"service"}
+	for i, c := range name {
+		if c == '-' {
+			owners = append(owners, name[:i+1]+".service")
+		}
+	}
+
 	dropIns := map[string]string{}
 	for _, dir := range slices.Backward(unitPath) {
-		for _, of := range []string{"service", filepath.Base(file), name} {
+		for _, of := range append(slices.Clip(owners), filepath.Base(file), name) {
 			for _, dropIn := range glob(dir + "/" + strings.ReplaceAll(of, `\`, `\\`) + ".d/*.conf") {
 				dropIns[filepath.Base(dropIn)] = dropIn
 			}
@@ -88,7 +114,8 @@ func (m *machine) readUnit(name, file string, enabled bool) *unit {
 		}
 	}
 	for _, file := range u.files {
-		text, _ := m.readDefinition(file)
+		text, ok := m.readDefinition(file)
+		u.unread = u.unread || !ok
 		u.parse(file, text)
 	}
 	return u
@@ -109,15 +136,17 @@ func (u *unit) parse(file, text string) {
 			continue
 		}
 
-		for continued := strings.HasSuffix(line, `\`); continued; {
-			line = strings.TrimSuffix(line, `\`) + " \n"
-			if i++; i < len(lines) && isComment(strings.TrimSpace(lines[i])) {
-				continue
+		var joined strings.Builder
+		for continues(line) {
+			joined.WriteString(strings.TrimSuffix(line, `\`) + "\n")
+			for i++; i < len(lines) && isComment(strings.TrimSpace(lines[i])); i++ {
+				joined.WriteString("\n")
 			}
-			if continued = i < len(lines); continued {
-				line, continued = line+lines[i], strings.HasSuffix(lines[i], `\`)
+			if line = ""; i < len(lines) {
+				line = lines[i]
 			}
 		}
+		line = joined.String() + line
 
 		key, value, assigns := strings.Cut(line, "=")
 		switch key = strings.TrimSpace(key); {
@@ -129,23 +158,27 @@ func (u *unit) parse(file, text string) {
 		case assigns && strings.TrimSpace(value) == "":
 			delete(u.service, key)
 		case assigns:
-			u.service[key] = append(u.service[key], u.specified(host.Word{Text: strings.Trim(value, " \t"), Origin: origin}))
+			u.service[key] = append(u.service[key], u.specified(host.Word{Text: strings.TrimRight(strings.TrimLeft(value, " \t"), " \t\n"), Origin: origin}))
 		}
 	}
 }
+
+// continues reports whether a line ends with a backslash that is not escaped itself.
+func continues(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
 
 // strayFlags is the key for lines that were meant to continue a command.
 const strayFlags = "--"
 
 func isComment(line string) bool { return strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") }
 
-// unresolved stands for a specifier whose value we do not know.
-const unresolved = "\x00"
-
 var specifier = regexp.MustCompile(`%[%a-zA-Z]`)
 
 // specified replaces the specifiers of systemd.unit(5).
 func (u *unit) specified(w host.Word) host.Word {
+	if !strings.Contains(w.Text, "%") {
+		return w
+	}
+
 	name, _ := os.Hostname() // Without it, the name is unresolved.
 	short, _, _ := strings.Cut(name, ".")
 	prefix, instance, _ := strings.Cut(u.name, "@")
@@ -156,56 +189,4 @@ func (u *unit) specified(w host.Word) host.Word {
 
 	w.Text = specifier.ReplaceAllStringFunc(w.Text, func(s string) string { return cmp.Or(known[s], unresolved) })
 	return w
-}
-
-// words returns the words of an assignment.
-func words(value host.Word) []host.Word {
-	all := split(value.Text, value.Origin, false)
-	for i := range all {
-		all[i].Unresolved = strings.Contains(all[i].Text, unresolved)
-	}
-	return all
-}
-
-// parseEnvironment reads a file of variables as systemd does (systemd.exec(5), EnvironmentFile=). A comment
-// after a value is a part of it.
-func parseEnvironment(file, text string) (all variables, flaws []host.Flaw) {
-	lines := strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
-	for i := 0; i < len(lines); i++ {
-		origin := host.Origin{File: file, Line: i + 1}
-		name, value, assigns := strings.Cut(strings.TrimSpace(lines[i]), "=")
-		if name = strings.TrimSpace(name); !assigns || isComment(name) {
-			continue
-		}
-
-		for value = strings.TrimSpace(value); i+1 < len(lines) && continues(value); i++ {
-			value += "\n" + lines[i+1]
-		}
-		if variableName.MatchString(name) {
-			all = append(all, host.Word{Text: name + "=" + unquoted(value), Origin: origin})
-		} else if exported, ok := strings.CutPrefix(name, "export ETCD_"); ok {
-			flaws = append(flaws, host.Flaw{
-				Origin: origin, Text: "systemd ignores ETCD_" + exported + ", because its line begins with export",
-				Mend: "Remove the word export in " + origin.String() + ".",
-			})
-		}
-	}
-	return all, flaws
-}
-
-// continues reports whether a value goes on in the next line: after a backslash, or within its quotes.
-func continues(value string) bool {
-	quoted := value != "" && (value[0] == '"' || value[0] == '\'')
-	return strings.HasSuffix(value, `\`) || quoted && strings.Count(strings.ReplaceAll(value, `\"`, ""), value[:1])%2 == 1
-}
-
-func unquoted(value string) string {
-	value = strings.TrimSpace(strings.ReplaceAll(value, "\\\n", ""))
-	if value == "" || value[0] != '"' && value[0] != '\'' {
-		return value
-	}
-
-	value = strings.ReplaceAll(value, `\"`, unresolved)
-	inner, rest, _ := strings.Cut(value[1:], value[:1])
-	return strings.ReplaceAll(inner, unresolved, `"`) + unquoted(rest)
 }

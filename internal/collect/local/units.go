@@ -15,58 +15,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// service is what a unit runs.
-type service struct {
-	command     []host.Word
-	environment variables
-	files       []string // all that say so
-	flaws       []host.Flaw
-	partial     bool
-}
-
-// serviceOf reads the variables of a unit, and puts them into its command (systemd.service(5), "Command lines").
-func (m *machine) serviceOf(u *unit) (s service) {
-	s.files = slices.Clone(u.files)
-	for _, assignment := range u.service["Environment"] {
-		s.environment = append(s.environment, slices.DeleteFunc(words(assignment), func(w host.Word) bool { return !isAssignment(w) })...)
-	}
-
-	for _, named := range u.service["EnvironmentFile"] {
-		pattern, optional := strings.CutPrefix(named.Text, "-")
-		files := glob(pattern)
-		if _, err := os.Stat(pattern); errors.Is(err, fs.ErrPermission) {
-			files = []string{pattern}
-		}
-		if s.partial = s.partial || strings.Contains(pattern, unresolved); len(files) == 0 && !optional && !s.partial {
-			s.flaws = append(s.flaws, host.Flaw{
-				Origin: named.Origin, Text: "its file of variables " + pattern + " is missing", Fatal: true,
-				Mend: "Put " + pattern + " back, or correct EnvironmentFile= in " + named.Origin.String() + ".",
-			})
-		}
-
-		for _, file := range files {
-			text, ok := m.readDefinition(file)
-			variables, flaws := parseEnvironment(file, text)
-			s.environment, s.flaws, s.files, s.partial = append(s.environment, variables...), append(s.flaws, flaws...), append(s.files, file), s.partial || !ok
-		}
-	}
-
-	for i, w := range words(u.last("ExecStart")) {
-		name, whole := strings.CutPrefix(w.Text, "$")
-		switch {
-		case i == 0:
-			w.Text = strings.TrimLeft(w.Text, "-+!:")
-			s.command = append(s.command, w)
-		case whole && variableName.MatchString(name):
-			value, _ := s.environment.lookup(name)
-			s.command = append(s.command, words(value)...)
-		default:
-			s.command = append(s.command, s.environment.expand(w, inUnit))
-		}
-	}
-	return s
-}
-
 // runs reports whether the command of a unit has one of these programs, before its variables are read.
 func (u *unit) runs(is func(name string) bool) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(u.last("ExecStart").Text, func(r rune) bool { return strings.ContainsRune(" \t\n\"'", r) }),
@@ -79,8 +27,8 @@ func (m *machine) findInUnit(u *unit) {
 		return
 	}
 	s := m.serviceOf(u)
-	if program, settings, ok := etcdIn(s.command, s.environment); ok {
-		m.addUnit(u, s, program, settings)
+	if l, ok := etcdIn(s.command, s.known); ok {
+		m.addUnit(u, s, l)
 	}
 }
 
@@ -100,29 +48,28 @@ func (m *machine) findBehindScripts(running []*process) {
 		}
 
 		s := m.serviceOf(u)
-		settings := host.NewSettings(nil, s.environment)
-		settings.Partial = true
-		if c := m.addUnit(u, s, "", settings); c != nil {
-			c.Generated, c.Prepared = true, true
-			if i >= 0 && c.likeness(running[i]) == inItsUnit {
-				c.run(running[i], running[i].settings())
-				c.User = cluster.Known(running[i].user)
-			}
+		if c := m.addUnit(u, s, launch{settings: s.known.settings(nil)}); c != nil && i >= 0 && c.likeness(running[i]) == inItsUnit {
+			c.run(running[i], running[i].settings())
+			c.User = cluster.Known(running[i].user)
 		}
 	}
 }
 
 // addUnit returns the member that it has added; nil if the unit is not believed.
-func (m *machine) addUnit(u *unit, s service, program string, settings host.Settings) *candidate {
-	c := &candidate{program: program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
-	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, settings, s.flaws
-	c.Settings.Partial = c.Settings.Partial || s.partial
+func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
+	c := &candidate{program: l.program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
+	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, l.settings, s.flaws
 	c.Site = platform.Site{Name: m.platformOfUnit(u, s), Unit: u.name}
-	c.Prepared = len(u.service["ExecStartPre"])+len(u.service["StateDirectory"]) > 0
 	m.findUser(c, u)
 	if !m.admits(c, s.files...) {
 		return nil
 	}
+
+	if strings.ContainsAny(s.prefixes, "+!") { // systemd then leaves it to the program to change its user.
+		c.User = cluster.Known(host.User{Name: "root"})
+	}
+	c.readSurroundings(u)
+	c.limitToWhatIsKnown(u, l)
 
 	c.Log.Unit = u.name
 	for _, key := range []string{"StandardOutput", "StandardError"} { // The second is inherited from the first.
@@ -140,6 +87,27 @@ func (m *machine) addUnit(u *unit, s service, program string, settings host.Sett
 	return c
 }
 
+// limitToWhatIsKnown notes what stands between the files of a unit and etcd.
+func (c *candidate) limitToWhatIsKnown(u *unit, l launch) {
+	wrapped := l.program == "" || isScript(c.programPath())
+	if wrapped { // It may also start a container, with other files than ours.
+		c.Generated, c.apart = true, true
+	}
+	if wrapped || l.scripted {
+		c.Prepared, c.provided = true, []string{"/"}
+	}
+	if wrapped || l.scripted || c.dir == "~" || strings.Contains(c.dir, unresolved) {
+		c.dir = unresolved
+	}
+
+	if file, named := c.Settings.ConfigFile(); wrapped || (named && (l.scripted || u.mayWrite(file.Value.String()))) {
+		c.Settings.Partial, c.Settings.Presumed = true, true
+	}
+	if c.Settings.Presumed { // A script may read the lines that systemd passes over.
+		c.Flaws = slices.DeleteFunc(c.Flaws, func(f host.Flaw) bool { return !f.Fatal })
+	}
+}
+
 // findUser sets the user of a unit, unless systemd makes one up or a directory service may have it.
 func (m *machine) findUser(c *candidate, u *unit) {
 	named := u.last("User")
@@ -148,8 +116,8 @@ func (m *machine) findUser(c *candidate, u *unit) {
 	}
 
 	user, found := m.accounts.user(named.Text)
-	switch dynamic := u.last("DynamicUser").Text; {
-	case dynamic == "yes" || dynamic == "true" || strings.Contains(named.Text, unresolved):
+	switch {
+	case u.on("DynamicUser") || strings.Contains(named.Text, unresolved):
 		return
 	case !found && m.accounts.complete:
 		c.Flaws = append(c.Flaws, host.Flaw{
@@ -161,14 +129,20 @@ func (m *machine) findUser(c *candidate, u *unit) {
 		return
 	}
 
-	if group, ok := m.accounts.groups[u.last("Group").Text]; ok {
-		user.Group = group
-	}
-	for _, assignment := range u.service["SupplementaryGroups"] {
-		for _, name := range words(assignment) {
-			if group, ok := m.accounts.groups[name.Text]; ok {
-				user.Groups = append(slices.Clip(user.Groups), group)
-			}
+	user.Groups = slices.Clone(user.Groups)
+	for _, name := range u.words("SupplementaryGroups", "Group") {
+		group, ok := m.accounts.groups[name.Text]
+		if !ok {
+			group = number(name.Text)
+		}
+
+		switch {
+		case group < 0: // Its permissions are unknown.
+			c.apart = true
+		case name.Origin == u.last("Group").Origin:
+			user.Group = group
+		default:
+			user.Groups = append(user.Groups, group)
 		}
 	}
 	c.User = cluster.Known(user)
@@ -191,14 +165,15 @@ func (c *candidate) checkUnit(u *unit) {
 		})
 	}
 
-	if info, err := os.Stat(c.program); filepath.IsAbs(c.program) && errors.Is(err, fs.ErrNotExist) {
+	certain := func(path string) bool { return filepath.IsAbs(path) && !c.mayProvide(c.at(path), true) }
+	if info, err := os.Stat(c.at(c.program)); certain(c.program) && errors.Is(err, fs.ErrNotExist) {
 		fatal(command, "its program "+c.program+" is missing", "Install etcd there, or correct the path in "+command.Origin.String()+".")
-	} else if err == nil && filepath.IsAbs(c.program) && (info.Mode()&0o111 == 0 || info.IsDir()) {
+	} else if err == nil && certain(c.program) && (info.Mode()&0o111 == 0 || info.IsDir()) {
 		fatal(command, "its program "+c.program+" is not executable", "Make that file executable.")
 	}
 
-	if dir := u.last("WorkingDirectory"); filepath.IsAbs(dir.Text) && len(u.service["StateDirectory"]) == 0 {
-		if _, err := os.Stat(dir.Text); errors.Is(err, fs.ErrNotExist) {
+	if dir := u.last("WorkingDirectory"); certain(dir.Text) {
+		if _, err := os.Stat(c.at(dir.Text)); errors.Is(err, fs.ErrNotExist) {
 			fatal(dir, "its working directory "+dir.Text+" cannot be entered: "+textfile.Reason(err).Error(), "Create that directory, for the user of etcd.")
 		}
 	}

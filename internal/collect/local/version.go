@@ -2,6 +2,7 @@ package local
 
 import (
 	"debug/buildinfo"
+	"io"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,14 +16,7 @@ func (c *candidate) findVersion() {
 		c.Version = match[1]
 	}
 
-	program := c.program
-	for _, dir := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"} { // as systemd searches
-		if program != "" && !filepath.IsAbs(program) && exists(filepath.Join(dir, program)) {
-			program = filepath.Join(dir, program)
-		}
-	}
-
-	f, _, err := open(program)
+	f, _, err := open(c.programPath())
 	if err != nil {
 		return
 	}
@@ -30,6 +24,33 @@ func (c *candidate) findVersion() {
 	if info, err := buildinfo.Read(f); err == nil {
 		c.Version = versionOf(info)
 	}
+}
+
+// programPath returns where we find the binary of the next start; "" if we do not.
+func (c *candidate) programPath() string {
+	if strings.Contains(c.program, "/") {
+		return c.at(c.program)
+	}
+
+	for _, dir := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"} { // as systemd searches
+		if path := c.at(filepath.Join(dir, c.program)); c.program != "" && exists(path) {
+			return path
+		}
+	}
+	return ""
+}
+
+// isScript reports whether a program is run by an interpreter. Installers call their scripts for a container etcd.
+func isScript(program string) bool {
+	f, _, err := open(program)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+
+	head := make([]byte, 2)
+	_, err = io.ReadFull(f, head)
+	return err == nil && string(head) == "#!"
 }
 
 // versionOf knows that etcd's releases are built within its repository, where only the modules beside the

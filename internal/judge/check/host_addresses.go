@@ -105,8 +105,12 @@ func (in *inspection) checkSockets() {
 		}
 	}
 
+	does := stopsStart
+	if in.Prepared && in.Site.Unit != "" && !in.Generated { // A command of its unit may add the address.
+		does = mayStop
+	}
 	if len(missing) > 0 {
-		in.add(AddressNotOfHost, stopsStart, nil, "this host does not have the address %s of %s; it has %s",
+		in.add(AddressNotOfHost, does, nil, "this host does not have the address %s of %s; it has %s",
 			absent, display.List(missing), in.addressesLike(absent))
 	}
 }

@@ -23,6 +23,7 @@ var fileCases = hostCases{
 			says: "peer-cert-file is not set",
 		},
 		{name: "automatic certificates", given: all(without("cert-file"), without("key-file"), flags("--auto-tls"))},
+		{name: "perhaps automatic certificates", given: all(without("key-file"), flags("--auto-tls=$AUTO"))},
 		{name: "perhaps among unknown arguments", given: all(without("key-file"), flags("$ARGS"))},
 		{name: "missing", given: file("key-file", missing), finds: critical, says: "cannot start: /etc/etcd/key-file"},
 		{

@@ -175,8 +175,9 @@ func (in *inspection) checkCombinations() {
 	}
 
 	// Only the flag has a default in 3.5.
-	if retention := settings.Get("auto-compaction-retention"); in.minor() == "3.5" && retention.Form == host.Key &&
-		retention.Value.Differs(host.Known("0")) && settings.Get("auto-compaction-mode").Value.Absent() {
+	retention := settings.Get("auto-compaction-retention")
+	compacts := strings.ContainsAny(settings.Value(retention.Name), "123456789")
+	if in.minor() == "3.5" && retention.Form == host.Key && compacts && settings.Get("auto-compaction-mode").Value.Absent() {
 		in.reject(SettingsConflict, retention, "Add auto-compaction-mode: periodic beside it", "%v needs auto-compaction-mode, which is not set", retention)
 	}
 

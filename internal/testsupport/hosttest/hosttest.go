@@ -97,7 +97,7 @@ var anySpeed = []string{
 // Try runs a script as root, and returns what it prints and its exit code.
 func (m *Machine) Try(script string) (output string, code int) {
 	m.t.Helper()
-	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "bash", "-euc", script)
+	cmd := suite.Command(m.t, "nsenter", "--target="+m.pid, "--mount", "--pid", "--net", "--uts", "--cgroup", "bash", "-euc", script)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C"}
 	if !m.DefaultThresholds {
 		cmd.Env = append(cmd.Env, anySpeed...)

@@ -73,7 +73,11 @@ func usual(t *testing.T, l layout) *member {
 }
 
 func install(t *testing.T, l layout, version, monitor, etcd string) *member {
-	m := &member{Machine: New(t, monitor, etcd), t: t, layout: l, settings: usualSettings(t)}
+	return installOn(t, New(t, monitor, etcd), l, version)
+}
+
+func installOn(t *testing.T, machine *Machine, l layout, version string) *member {
+	m := &member{Machine: machine, t: t, layout: l, settings: usualSettings(t)}
 	var err error
 	m.ca, err = etcdtest.NewCA(t.TempDir(), "ca")
 	etcdtest.OK(t, err)

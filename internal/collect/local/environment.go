@@ -1,0 +1,220 @@
+package local
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// variables are assignments. A later one replaces an earlier one.
+type variables []host.Word
+
+func (v variables) lookup(name string) (value host.Word, ok bool) {
+	for _, w := range slices.Backward(v) {
+		if w.Text, ok = strings.CutPrefix(w.Text, name+"="); ok {
+			return w, true
+		}
+	}
+	return host.Word{}, false
+}
+
+// value returns "" for a variable that is not set, or not known.
+func (v variables) value(name string) string {
+	w, _ := v.lookup(name)
+	text, _ := w.Value(w.Text).Text()
+	return text
+}
+
+// environment is what we know of the variables of a command.
+type environment struct {
+	// open says that there may be more variables. presumed says that those we have may be replaced, too.
+	open, presumed bool
+
+	assigned variables
+	index    map[string]int  // of the assignment that counts
+	used     map[string]bool // by the command
+	expanded int             // bytes
+}
+
+func newEnvironment(assignments ...host.Word) *environment {
+	e := &environment{index: map[string]int{}, used: map[string]bool{}}
+	e.set(assignments...)
+	return e
+}
+
+func (e *environment) set(assignments ...host.Word) {
+	for _, w := range assignments {
+		name, _, _ := strings.Cut(w.Text, "=")
+		e.index[name], e.assigned = len(e.assigned), append(e.assigned, w)
+	}
+}
+
+// setUnknown notes variables that may have any value, or none.
+func (e *environment) setUnknown(origin host.Origin, names ...string) {
+	for _, name := range names {
+		e.set(host.Word{Text: name + "=" + unresolved, Origin: origin, Unresolved: true})
+	}
+}
+
+// all returns the assignments that count.
+func (e *environment) all() (all variables) {
+	for i, w := range e.assigned {
+		name, _, _ := strings.Cut(w.Text, "=")
+		if at, ok := e.index[name]; ok && at == i {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// reference returns what stands for a variable in a command. With certain, one that we do not have is empty.
+// References can multiply the size of a file, so they have a budget.
+func (e *environment) reference(name string, certain bool) host.Word {
+	i, ok := e.index[name]
+	if !ok && certain && !e.open {
+		return host.Word{}
+	}
+	if !ok {
+		return host.Word{Text: unresolved, Unresolved: true}
+	}
+
+	w := e.assigned[i]
+	e.used[name], w.Text = true, w.Text[len(name)+1:]
+	if e.expanded += len(w.Text); w.Unresolved || e.expanded > maxFile {
+		w.Text, w.Unresolved = unresolved, true
+	}
+	return w
+}
+
+var (
+	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+	// These match a reference to a variable, or an escaped dollar sign.
+	inUnit = regexp.MustCompile(`\$\$|\$\{[^$}]*\}`)
+	inPod  = regexp.MustCompile(`\$\$|\$\(\w+\)`)
+)
+
+// expand replaces the references in a word. systemd takes a variable that is not set as empty; in a pod, something
+// that we do not see may set it. A word whose value is one variable gets the origin of that.
+func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
+	w.Text = references.ReplaceAllStringFunc(w.Text, func(reference string) string {
+		if reference == "$$" {
+			return "$"
+		}
+
+		name := reference[2 : len(reference)-1]
+		value := e.reference(name, references == inUnit && variableName.MatchString(name))
+		if before, last := strings.CutSuffix(w.Text, reference); last && (before == "" || strings.HasSuffix(before, "=")) && value.Origin.Line > 0 {
+			w.Origin = value.Origin
+		}
+		return value.Text
+	})
+
+	w.Unresolved = w.Unresolved || strings.Contains(w.Text, unresolved)
+	return w
+}
+
+// settings returns those of an etcd with these arguments.
+func (e *environment) settings(args []host.Word) host.Settings {
+	s := host.NewSettings(args, e.all())
+	s.Partial, s.Presumed = s.Partial || e.open || e.presumed, s.Presumed || e.presumed
+
+	// A variable such as ETCD_HOME that the command uses is not a misspelt setting.
+	s.All = slices.DeleteFunc(s.All, func(given host.Setting) bool { return e.used[given.Written] && host.KindOf(given.Name) == "" })
+	if e.open { // NO_PROXY may be among the others.
+		s.Proxies = nil
+	}
+	return s
+}
+
+// ofTheManager is the origin of the variables that systemd gives to all units.
+var ofTheManager = host.Origin{File: "systemctl show-environment"}
+
+var defaultEnvironment = regexp.MustCompile(`(?m)^\s*DefaultEnvironment\s*=\s*\S`)
+
+// managerEnvironment returns the variables that systemd gives to all units.
+func managerEnvironment(ctx context.Context) *environment {
+	e := newEnvironment()
+	if !exists("/run/systemd/system") { // There is no systemd to ask.
+		files := slices.Concat(glob("/etc/systemd/system.conf"), glob("/etc/systemd/system.conf.d/*.conf"))
+		e.open = slices.ContainsFunc(files, func(file string) bool { text, _ := readFile(file); return defaultEnvironment.Match(text) })
+		return e
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	defer cancel()
+	out, err := system(ctx, maxFile, "systemctl", "show-environment")
+	e.open = err != nil
+	for line := range strings.SplitSeq(string(out), "\n") {
+		// It prints a value with special characters in the quotes of a shell.
+		if w := (host.Word{Text: line, Origin: ofTheManager, Unresolved: strings.ContainsAny(line, `'"\`)}); isAssignment(w) {
+			e.set(w)
+		}
+	}
+	return e
+}
+
+// parseEnvironment reads a file of variables as systemd does (systemd.exec(5), EnvironmentFile=). A comment
+// after a value is a part of it.
+func parseEnvironment(file, text string) (all variables, flaws []host.Flaw) {
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	continuedComment := false // Only versions of systemd before 254 continue one.
+	for origin := (host.Origin{File: file, Line: 1}); text != ""; origin.Line++ {
+		line, rest, _ := strings.Cut(text, "\n")
+		written, _, assigns := strings.Cut(line, "=")
+		name := strings.TrimSpace(written)
+		if !assigns || isComment(name) {
+			text, continuedComment = rest, isComment(name) && strings.HasSuffix(line, `\`)
+			continue
+		}
+
+		value, rest := environmentValue(text[len(written)+1:])
+		if variableName.MatchString(name) {
+			all = append(all, host.Word{Text: name + "=" + value, Origin: origin, Unresolved: continuedComment || strings.Contains(value, unresolved)})
+		} else if exported, ok := strings.CutPrefix(name, "export ETCD_"); ok {
+			flaws = append(flaws, host.Flaw{
+				Origin: origin, Text: "systemd ignores ETCD_" + exported + ", because its line begins with export",
+				Mend: "Remove the word export in " + origin.String() + ".",
+			})
+		}
+		origin.Line += strings.Count(text[:len(text)-len(rest)], "\n") - 1
+		text, continuedComment = rest, false
+	}
+	return all, flaws
+}
+
+// environmentValue returns the value at the beginning of a text, and the lines after it. Quotes count only at its
+// beginning, and after other quotes.
+func environmentValue(text string) (_, rest string) {
+	var value strings.Builder
+	var quote byte
+	bare := false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\n' && quote == 0:
+			text, rest = text[:i], text[i+1:]
+		case c == '\\' && quote != '\'' && i+1 < len(text):
+			if i++; text[i] == '"' {
+				value.WriteByte('"')
+			} else if text[i] != '\n' {
+				value.WriteString(unresolved)
+			}
+			bare = quote == 0
+		case c == quote && quote != 0:
+			quote = 0
+		case quote == 0 && !bare && (c == '"' || c == '\''):
+			quote = c
+		case quote != 0 || bare || (c != ' ' && c != '\t'):
+			value.WriteByte(c)
+			bare = quote == 0
+		}
+	}
+
+	if bare {
+		return strings.TrimRight(value.String(), " \t"), rest
+	}
+	return value.String(), rest
+}

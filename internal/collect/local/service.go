@@ -1,0 +1,222 @@
+package local
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// service is what a unit runs.
+type service struct {
+	command     []host.Word
+	prefixes    string // of the command
+	environment variables
+	known       *environment
+	files       []string // all that say so
+	flaws       []host.Flaw
+}
+
+// setBySystemd are the variables that systemd may set by itself (systemd.exec(5), "Environment Variables in
+// Spawned Processes").
+var setBySystemd = strings.Fields(`PATH LANG USER LOGNAME HOME SHELL TERM TMPDIR INVOCATION_ID XDG_RUNTIME_DIR NOTIFY_SOCKET
+	RUNTIME_DIRECTORY STATE_DIRECTORY CACHE_DIRECTORY LOGS_DIRECTORY CONFIGURATION_DIRECTORY CREDENTIALS_DIRECTORY`)
+
+// serviceOf reads the variables of a unit, and puts them into its command (systemd.service(5), "Command lines").
+func (m *machine) serviceOf(u *unit) service {
+	s := service{files: slices.Clone(u.files), known: newEnvironment()}
+	env := s.known
+	env.presumed = u.unread
+	env.open = m.manager.open || u.runsScripts() || u.last("PAMName").Text != ""
+
+	for _, w := range m.manager.all() {
+		w.Unresolved = w.Unresolved || u.runsScripts() // They may call systemctl set-environment.
+		env.set(w)
+	}
+	env.setUnknown(host.Origin{}, setBySystemd...)
+	for _, name := range u.words("PassEnvironment") {
+		env.setUnknown(name.Origin, name.Text)
+	}
+
+	for _, w := range u.words("Environment") {
+		if isAssignment(w) {
+			env.set(w)
+		}
+	}
+	m.readEnvironmentFiles(u, &s)
+
+	for _, w := range u.words("UnsetEnvironment") {
+		if name, _, ifEqual := strings.Cut(w.Text, "="); ifEqual {
+			env.setUnknown(w.Origin, name)
+		} else {
+			delete(env.index, name)
+		}
+	}
+
+	s.readCommand(words(u.last("ExecStart")))
+	s.environment = env.all()
+	return s
+}
+
+func (m *machine) readEnvironmentFiles(u *unit, s *service) {
+	const maxFiles = 16
+	named, read, size := u.service["EnvironmentFile"], 0, 0
+	if len(named) > maxFiles {
+		named, s.known.presumed = nil, true
+	}
+
+	for _, line := range named {
+		pattern, optional := strings.CutPrefix(line.Text, "-")
+		files := glob(pattern)
+		if _, err := os.Stat(pattern); errors.Is(err, fs.ErrPermission) {
+			files = []string{pattern}
+		}
+
+		switch missing := len(files) == 0; {
+		case strings.Contains(pattern, unresolved), missing && volatile(pattern), missing && optional && u.runsScripts(), u.mayWrite(pattern):
+			s.known.presumed = true
+		case missing && !optional:
+			s.flaws = append(s.flaws, host.Flaw{
+				Origin: line.Origin, Text: "its file of variables " + pattern + " is missing", Fatal: true,
+				Mend: "Put " + pattern + " back, or correct EnvironmentFile= in " + line.Origin.String() + ".",
+			})
+			s.known.presumed = true
+		}
+
+		for _, file := range files {
+			if read++; read > maxFiles || size > maxFile {
+				s.known.presumed = true
+				return
+			}
+			text, ok := m.readDefinition(file)
+			variables, flaws := parseEnvironment(file, text)
+			s.known.set(variables...)
+			s.flaws, s.files, s.known.presumed, size = append(s.flaws, flaws...), append(s.files, file), s.known.presumed || !ok, size+len(text)
+		}
+	}
+}
+
+func (s *service) readCommand(written []host.Word) {
+	if len(written) == 0 {
+		return
+	}
+	program, args := written[0], written[1:]
+	program.Text = strings.TrimLeft(program.Text, "@-:+!|")
+	s.command, s.prefixes = []host.Word{program}, strings.TrimSuffix(written[0].Text, program.Text)
+
+	if strings.Contains(s.prefixes, "@") { // The first argument is the name of the process.
+		args = args[min(len(args), 1):]
+	}
+	s.known.presumed = s.known.presumed || strings.Contains(s.prefixes, "|") // The shell of its user runs it.
+
+	for _, w := range args {
+		switch name, whole := strings.CutPrefix(w.Text, "$"); {
+		case strings.Contains(s.prefixes, ":"):
+			s.command = append(s.command, w)
+		case whole && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$"):
+			s.command = append(s.command, words(s.known.reference(name, variableName.MatchString(name)))...)
+		default:
+			s.command = append(s.command, s.known.expand(w, inUnit))
+		}
+	}
+}
+
+// volatile reports whether a file is gone after a boot. If it is missing, something may write it before each start.
+func volatile(path string) bool {
+	return below(path, "/run") || below(path, "/var/run") || below(path, "/dev/shm")
+}
+
+// plainPrograms change nothing but the paths in their arguments.
+var plainPrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep", "true", "test", "echo"}
+
+// runsScripts reports whether a command before etcd may do anything.
+func (u *unit) runsScripts() bool {
+	if !u.scripts.OK {
+		u.scripts.OK = true
+		u.scripts.V = slices.ContainsFunc(u.before(), func(command host.Word) bool {
+			program, _, _ := strings.Cut(strings.TrimLeft(command.Text, "@-:+!"), " ")
+			return !slices.Contains(plainPrograms, filepath.Base(program)) || strings.ContainsAny(command.Text, "$"+unresolved)
+		})
+	}
+	return u.scripts.V
+}
+
+// before returns the commands that run before that of the service.
+func (u *unit) before() []host.Word {
+	return slices.Concat(u.service["ExecCondition"], u.service["ExecStartPre"])
+}
+
+// mayWrite reports whether a command before etcd probably writes a file anew.
+func (u *unit) mayWrite(file string) bool {
+	names := func(command host.Word) bool { return strings.Contains(command.Text, filepath.Base(file)) }
+	return u.runsScripts() && (volatile(file) || slices.ContainsFunc(u.before(), names))
+}
+
+// managedDirs are the settings with which systemd creates directories, and gives them to the user of a unit.
+var managedDirs = [][2]string{
+	{"RuntimeDirectory", "/run"}, {"StateDirectory", "/var/lib"}, {"CacheDirectory", "/var/cache"}, {"LogsDirectory", "/var/log"},
+}
+
+// readSurroundings takes from a unit how the files and the network of etcd differ from what we see before its start.
+func (c *candidate) readSurroundings(u *unit) {
+	has := func(keys ...string) bool {
+		return slices.ContainsFunc(keys, func(key string) bool { return len(u.service[key]) > 0 })
+	}
+	c.OwnNetwork = u.on("PrivateNetwork") || has("NetworkNamespacePath")
+
+	var mounts []volume
+	for _, managed := range managedDirs {
+		for _, w := range u.words(managed[0]) {
+			for name := range strings.SplitSeq(w.Text, ":") { // The second is a link to the first.
+				dir := filepath.Join(managed[1], name)
+				c.provided, mounts = append(c.provided, dir), append(mounts, volume{inside: dir, onHost: dir})
+			}
+		}
+	}
+	for _, w := range u.words("ExecCondition", "ExecStartPre") {
+		if filepath.IsAbs(w.Text) {
+			c.provided = append(c.provided, w.Text)
+		}
+	}
+
+	unknownPath := slices.ContainsFunc(c.provided, func(dir string) bool { return strings.Contains(dir, unresolved) })
+	if u.runsScripts() || unknownPath {
+		c.Prepared, c.provided = true, []string{"/"}
+	}
+	c.apart = c.apart || has("RootDirectory", "RootImage", "MountImages", "ExtensionImages", "ExtensionDirectories") ||
+		strings.Contains(u.last("AmbientCapabilities").Text, "CAP_DAC")
+
+	if has("BindPaths", "BindReadOnlyPaths", "RootDirectory", "RootImage") {
+		c.readMounts(u, mounts)
+	}
+}
+
+func (c *candidate) readMounts(u *unit, managed []volume) {
+	root := volume{inside: "/", onHost: filepath.Join("/", u.last("RootDirectory").Text)}
+	for _, w := range u.words("BindPaths", "BindReadOnlyPaths") {
+		parts := strings.Split(strings.TrimPrefix(w.Text, "-"), ":")
+		c.volumes = append(c.volumes, volume{onHost: parts[0], inside: filepath.Clean(parts[min(len(parts)-1, 1)])})
+		if w.Unresolved {
+			root.onHost = unresolved
+		}
+	}
+
+	c.volumes = append(slices.Concat(c.volumes, managed), root)
+	if len(u.service["RootImage"]) > 0 || strings.Contains(root.onHost, unresolved) {
+		c.volumes = []volume{{inside: "/"}}
+	}
+	deepestFirst(c.volumes)
+}
+
+// mayProvide reports whether etcd may find a path, or have access to it, although we see otherwise. Once it runs,
+// the files that it only reads must be in place.
+func (c *candidate) mayProvide(path string, created bool) bool {
+	if c.apart || (c.Site.Unit != "" && !created && volatile(path)) {
+		return true
+	}
+	return (c.process == nil || created) && slices.ContainsFunc(c.provided, func(dir string) bool { return below(path, dir) })
+}
