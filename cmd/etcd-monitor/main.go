@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
@@ -61,6 +62,32 @@ func run(args []string, stdout, stderr io.Writer, unknownVars ...config.Warning)
 type verb struct {
 	name string
 	run  cli.Action
+}
+
+// nothingToUndo are the commands that leave nothing to be cleaned up if they are cut short.
+var nothingToUndo = []string{"diagnose", "explain", "top", "check", "render"}
+
+// promptly runs the command. One with nothing to undo is not awaited for long after a signal, whatever keeps it busy.
+func (v verb) promptly(ctx context.Context, stdout, stderr io.Writer) error {
+	const grace = 3 * time.Second
+	if first, _, _ := strings.Cut(v.name, " "); !slices.Contains(nothingToUndo, first) {
+		return v.run(ctx, stdout, stderr)
+	}
+
+	done := make(chan error, 1)
+	go func() { done <- v.run(ctx, stdout, stderr) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+	}
+
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(grace):
+		return cli.Interrupted(ctx, errors.New("interrupted"))
+	}
 }
 
 // runContext runs a command line until ctx ends. It fails if the output could not be written.
@@ -112,7 +139,7 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 
 	for _, v := range verbs {
 		if v.name == name {
-			return cli.Fail(stderr, v.run(ctx, stdout, stderr))
+			return cli.Fail(stderr, v.promptly(ctx, stdout, stderr))
 		}
 	}
 	return cli.Fail(stderr, fmt.Errorf("unknown command %q", name))
