@@ -1,7 +1,6 @@
 package host
 
 import (
-	"bytes"
 	"crypto/x509"
 	"slices"
 	"strings"
@@ -13,15 +12,9 @@ const Pinned = "/proc/self/fd/"
 
 // Signed reports whether one of the authorities has signed a certificate, through those that follow it. Its dates do not count.
 func Signed(chain, authorities []*x509.Certificate) bool {
-	left := 100 // Go's verifier checks no more signatures either.
-	for i, c := range chain[:min(len(chain), left)] {
-		vouches := func(a *x509.Certificate) bool {
-			if a.Equal(c) || !bytes.Equal(c.RawIssuer, a.RawSubject) {
-				return a.Equal(c)
-			}
-			left--
-			return left >= 0 && c.CheckSignatureFrom(a) == nil
-		}
+	const maxChain = 10 // Real ones have three, and each is tried with every authority.
+	for i, c := range chain[:min(len(chain), maxChain)] {
+		vouches := func(a *x509.Certificate) bool { return a.Equal(c) || c.CheckSignatureFrom(a) == nil }
 		if slices.ContainsFunc(authorities, vouches) {
 			return true
 		}

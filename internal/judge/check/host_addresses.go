@@ -82,7 +82,7 @@ func (in *inspection) checkSockets() {
 		setting := in.Settings.Get(flag)
 		for _, u := range in.Settings.URLs(flag) {
 			socket, ok := u.Socket()
-			if !ok {
+			if !ok || !in.reads(setting) {
 				continue
 			}
 
@@ -163,10 +163,15 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 		"%s listens at %s, which it needs for %v", who, holder.Address, setting)
 }
 
+// isOwnList reports whether --initial-cluster has a list. etcd takes its default for none, even if it is written out.
+func isOwnList(initial host.Setting) bool {
+	return initial.Value.Present() && !initial.Value.Is("default=http://localhost:2380")
+}
+
 // checkInitialCluster follows VerifyBootstrap in etcd's server/config/config.go, which only a member without data passes through.
 func (in *inspection) checkInitialCluster() {
 	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
-	if !list.Value.Present() || name.Value.Unknown() || own.Value.Unknown() {
+	if !isOwnList(list) || name.Value.Unknown() || own.Value.Unknown() {
 		return
 	}
 	wrong := func(format string, args ...any) {

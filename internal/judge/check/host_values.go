@@ -169,7 +169,7 @@ func (in *inspection) checkCombinations() {
 
 	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
-		if other := settings.Get(name); initial.Value.Present() && other.Value.Present() && in.reads(other) {
+		if other := settings.Get(name); isOwnList(initial) && other.Value.Present() && in.reads(other) {
 			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which exclude each other", initial, other)
 		}
 	}

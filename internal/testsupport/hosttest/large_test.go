@@ -84,7 +84,6 @@ func TestLargeFiles(t *testing.T) {
 		if said := m.Read("/run/said"); err != nil || seconds > maxSeconds || len(said) > 64<<10 || strings.Contains(said, "goroutine") {
 			t.Errorf("%s: %s seconds, and %d bytes: %.500s", c.name, out, len(said), said)
 		}
-		t.Logf("%s: %.2f s %.200q", c.name, seconds, m.Read("/run/said"))
 		m.Run("rm -f /etc/systemd/system/etcd2.service " + c.file + "; [ ! -e /run/kept ] || cp -a /run/kept " + c.file)
 	}
 }

@@ -75,7 +75,8 @@ var doubtful = []string{
 	"initial-cluster=other=http://localhost:2380", "initial-cluster=default=http://localhost:2381", "initial-cluster=default=http://localhost:2380,",
 	"name=a initial-cluster=default=http://localhost:2380", "initial-cluster=default=https://localhost:2380", "initial-cluster=default=http://localhost:2380,default=http://localhost:2380",
 	"initial-cluster=default=http://localhost:2380 initial-advertise-peer-urls=http://127.0.0.1:2381",
-	"initial-cluster=default=http://localhost:2380 discovery-srv=example.invalid", "initial-cluster=default=http://localhost:2380 discovery=http://127.0.0.1:1",
+	"initial-cluster=default=http://localhost:2380 discovery=http://127.0.0.1:1", "initial-cluster=a=http://localhost:2380 name=a discovery=http://127.0.0.1:1",
+	"initial-cluster=a=http://localhost:2380 name=a discovery-srv=example.invalid",
 	"initial-cluster=default=http://localhost:2380 discovery-endpoints=http://127.0.0.1:1",
 }
 
@@ -130,7 +131,7 @@ func whatCannotStart(t *testing.T, starts []start) {
 	}
 }
 
-// rejects reports whether etcd ends before it is ready for clients.
+// rejects reports whether etcd ends by itself. It opens its port for metrics while it gets ready for clients.
 func (m *Machine) rejects(s start) bool {
 	command := slices.Concat([]string{"timeout", "60", "env", "-i"}, s.variables, []string{"/usr/local/sbin/etcd"}, s.flags)
 	for i, word := range command {
@@ -140,7 +141,8 @@ func (m *Machine) rejects(s start) bool {
 	m.Write("/run/etcd.yml", s.file)
 	out := m.Run(fmt.Sprintf(`rm -rf /run/start; mkdir /run/start; cd /run/start; mkfifo log
 		%s >log 2>&1 &
-		if grep -qE 'ready to serve client requests|became leader' log; then kill $! || true; echo serves; fi
+		exec 3<log
+		if grep -q 'ready to serve client requests' <&3 && sleep 2 && kill $!; then echo serves; fi
 		wait $! || echo "code $?"`, strings.Join(command, " ")))
 	return !strings.Contains(out, "serves") && !strings.Contains(out, "code 124")
 }
