@@ -74,6 +74,7 @@ func (m *member) try(s spoil, n *tally) {
 	m.start()
 
 	works, withLog := m.serves(), m.diagnose()
+	m.holdAgainstTruth(s, works, withLog)
 	if works {
 		if slices.ContainsFunc(withLog.Findings, func(f check.Finding) bool { return f.Severity == cluster.Critical }) {
 			m.t.Errorf("etcd works, but diagnose says: %v", withLog)
@@ -86,6 +87,7 @@ func (m *member) try(s spoil, n *tally) {
 	if withLog.Health != "healthy" { // The log of a member that serves us is not read.
 		m.Run("rm -f " + Journal + " " + podLogs + "/*")
 		withoutLog = m.diagnose()
+		m.holdAgainstTruth(s, works, withoutLog)
 	}
 	n.count(&n.failed, true)
 	n.count(&n.withLog, m.named(s, withLog, "with the log"))

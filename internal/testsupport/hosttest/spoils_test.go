@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -14,7 +15,9 @@ type spoil struct {
 	name string
 	// names are what the first finding must have one of.
 	names []string
-	do    func(*member)
+	// also are findings that are true of it, although they have none of these names.
+	also []check.ID
+	do   func(*member)
 	// fresh: the member has never started, which is when etcd reads its --initial- flags.
 	fresh bool
 	// byCommands: the printed commands are all that it takes. Otherwise, the steps say in words what to put back.

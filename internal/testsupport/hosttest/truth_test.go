@@ -1,0 +1,52 @@
+package hosttest
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+)
+
+// holdAgainstTruth fails for each finding that the state of the member contradicts, or that is about something
+// which was not spoiled, wherever it stands in the report.
+func (m *member) holdAgainstTruth(s spoil, works bool, d diagnosis) {
+	m.t.Helper()
+	ended := m.ended()
+	claims := map[string]bool{
+		"cannot start": ended, "may be kept from starting": ended, "does not run": ended, "stopped with": ended,
+		"cannot serve its clients": !works && !ended,
+		// It has just been started so, and it has no peers.
+		"will not start the next time": false, "cannot talk to its peers": false, "Start the other members": false,
+	}
+
+	for _, f := range d.Findings {
+		said := f.Text + " " + strings.Join(f.Figures, " ")
+		for _, step := range f.Steps {
+			said += " " + step.Text
+		}
+		for claim, holds := range claims {
+			if strings.Contains(said, claim) && !holds {
+				m.t.Errorf("%q is false in %s: %s", claim, f.ID, said)
+			}
+		}
+
+		if !s.bearsOut(f, works) {
+			m.t.Errorf("%s was not staged: %s %q (works=%t ended=%t)", f.ID, f.Text, f.Figures, works, ended)
+		}
+	}
+}
+
+// bearsOut reports whether a finding follows from the state of the member, or is about what was spoiled.
+func (s spoil) bearsOut(f check.Finding, works bool) bool {
+	switch {
+	case f.ID == check.DataOnWrongDisk, f.ID.Check().Subject == check.Versions:
+		return true // The data is in memory, and the version is what it is.
+	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause), f.ID == check.ShortOfCPU, f.ID == check.CauseUnknown:
+		return true // Other tests share the processors.
+	case f.ID == check.MemberStopped, f.ID == check.Unreachable, f.ID == check.QuorumUnknown:
+		return !works
+	}
+
+	said := f.Text + strings.Join(f.Figures, " ")
+	return slices.Contains(s.also, f.ID) || slices.ContainsFunc(s.names, func(name string) bool { return strings.Contains(said, name) })
+}
