@@ -81,7 +81,7 @@ func (m *member) startPeer(name, port, more string) {
 			flags += " --" + s.name + "=" + strings.ReplaceAll(s.value, ":23", ":"+port)
 		}
 	}
-	m.background("/run/elsewhere "+flags+" "+more, port+"80")
+	m.background("sh -c 'echo $$ >/run/"+name+".pid; exec /run/elsewhere "+flags+" "+more+"'", port+"80")
 }
 
 // awaitPeers waits until both of those members serve linearizable reads.

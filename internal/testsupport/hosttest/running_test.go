@@ -72,7 +72,7 @@ func (m *member) onlyOurProbes() {
 	m.Run("etcd-monitor serve --endpoints=http://127.0.0.1:2379 --web.listen-address=127.0.0.1:0 >/dev/null 2>&1 &")
 	m.stop()
 	m.comesUp()
-	m.Run("pkill -KILL -nx elsewhere")
+	m.Run("kill -KILL $(cat /run/c.pid)")
 	m.startPeer("c", "43", "")
 	m.awaits("all three work", func(d diagnosis) bool { return d.Health == "healthy" })
 
@@ -122,7 +122,7 @@ func (m *member) changesItsPeerURL() {
 	restartWith("https://" + Address + ":2390")
 	m.awaits("it may lose its peers", func(d diagnosis) bool { return d.Health == "healthy" && strings.Contains(d.Caution, listed) })
 
-	m.Run("pkill -STOP -x elsewhere")
+	m.Run("kill -STOP $(cat /run/[bc].pid)")
 	restartWith("http://" + Address + ":2380")
 	d := m.awaits("it waits", func(d diagnosis) bool { return d.first().ID == check.PeerURLChanged && d.Health == "unhealthy" })
 	if !strings.Contains(d.first().Text, listed) {
@@ -133,11 +133,11 @@ func (m *member) changesItsPeerURL() {
 func (m *member) meetsStrangers() {
 	// A certificate of a peer shows its fault only when that connects again.
 	m.stranger("odd")
-	m.Run("pkill -KILL -nx elsewhere")
+	m.Run("kill -KILL $(cat /run/c.pid)")
 	m.startPeer("c", "43", "--peer-cert-file="+pki+"odd.crt --peer-key-file="+pki+"odd.key")
 	m.awaits("its peer is rejected", func(d diagnosis) bool { return strings.Contains(d.Caution, "rejects a certificate") })
 
-	m.Run("pkill -KILL -x elsewhere; rm -r /run/b /run/c")
+	m.Run("kill -KILL $(cat /run/[bc].pid); mv /run/b /run/b.old")
 	m.startPeer("b", "33", "--initial-cluster-token=another")
 	m.stop()
 	m.start()
