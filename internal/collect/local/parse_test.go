@@ -57,6 +57,11 @@ func TestEtcdInACommand(t *testing.T) {
 		{[]string{"sh", "-ec", "export N=c; exec etcd --name=$N 2>&1 >log"}, "c"},
 		{[]string{"sh", "-c", "etcd --name=$(hostname)"}, "?"},
 		{[]string{"sh", "-c", ". /etc/variables\netcd"}, "?"},
+		{[]string{"sh", "-c", "etcd 1>/dev/null --name 'a $B' 2>&1 | tee log"}, "a $B"},
+		{[]string{"sh", "-c", "N=a; if true; then N=b; fi; etcd --name $N"}, "?"},
+		{[]string{"sh", "-c", "cat <<END\netcd\nEND"}, "?"},
+		{[]string{"bash", "-lc", "etcd"}, "?"},
+		{[]string{"sh", "-c", "etcd --name=a \"$@\""}, "?"},
 		{[]string{"sh", "-c", "# etcd\necho etcd"}, ""},
 	} {
 		var command []host.Word

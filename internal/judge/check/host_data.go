@@ -14,7 +14,7 @@ import (
 const (
 	// walSegment is what etcd allocates for each file of its log (SegmentSizeBytes in server/storage/wal).
 	walSegment = 64_000_000
-	// noRoom is too little for the first writes of a start.
+	// noRoom is too little for the database to grow.
 	noRoom = 256 << 10
 )
 
@@ -97,8 +97,10 @@ func (in *inspection) checkDisk() {
 	switch left := display.Bytes(float64(disk.Free)); {
 	case disk.NoInodes:
 		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, has no inodes left", disk.MountPoint, dir)
-	case disk.Free < noRoom, disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
+	case disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
 		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, is full: %s are left", disk.MountPoint, dir, left)
+	case disk.Free < noRoom: // etcd starts if the files that it has allocated have room.
+		in.add(DiskFull, mayStop, free, "%s, the disk of %s, is full: %s are left", disk.MountPoint, dir, left)
 	case disk.Free < walSegment:
 		in.add(DiskFull, mayStop, free, "%s, the disk of %s, has %s left, and the next file of its log takes 64 MB", disk.MountPoint, dir, left)
 	}

@@ -60,7 +60,7 @@ var dataCases = hostCases{
 		{name: "by its own process, which is hidden", given: all(answersUnseen, locked)},
 	},
 	check.DiskFull: {
-		{name: "no space", given: free(0), finds: critical, says: "cannot start"},
+		{name: "no space", given: free(0), finds: critical, says: "may be kept from starting"},
 		{name: "no inodes", given: func(s *scene) { s.Data.Disk.V.NoInodes = true }, finds: critical, says: "no inodes"},
 		{name: "too little for the first log", given: all(neverStarted, free(63_999_999)), finds: critical, says: "cannot start"},
 		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},

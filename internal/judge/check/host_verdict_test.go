@@ -69,8 +69,8 @@ var verdictCases = hostCases{
 	check.OtherMemberHere: {
 		{name: "it runs", given: all(running, notChosen), finds: info, says: "at https://192.0.2.1:2379"},
 		{name: "it is stopped", given: notChosen, finds: info, says: "does not run"},
-		{name: "it should run, and cannot", given: all(free(0), notChosen), finds: warning, says: "is full"},
-		{name: "it is left over", given: all(free(0), notChosen, func(s *scene) { s.Wanted = false }), finds: info},
+		{name: "it should run, and cannot", given: all(noRoomForALog, notChosen), finds: warning, says: "is full"},
+		{name: "it is left over", given: all(noRoomForALog, notChosen, func(s *scene) { s.Wanted = false }), finds: info},
 		{name: "the container behind our endpoint", given: all(running, notChosen, func(s *scene) { s.OwnNetwork = true })},
 	},
 }
@@ -111,7 +111,7 @@ func TestHealthOnHost(t *testing.T) {
 	}{
 		{name: "it works", given: running, want: cluster.Healthy},
 		{name: "only its next start fails", given: all(running, flags("--novel=1")), want: cluster.Healthy},
-		{name: "the others go on", given: all(othersGoOn, free(0)), want: cluster.Degraded, stops: check.DiskFull},
+		{name: "the others go on", given: all(othersGoOn, noRoomForALog), want: cluster.Degraded, stops: check.DiskFull},
 		{name: "a certain cause", given: file("key-file", missing), want: cluster.Unhealthy, stops: check.CertificateFiles},
 		{name: "a possible cause", given: twin, want: cluster.Unhealthy},
 		{name: "we may not ask", given: all(running, deniedKey, rejectsUs), want: cluster.HealthUnknown},
@@ -153,3 +153,6 @@ func TestHostBesideItsLog(t *testing.T) {
 		}
 	}
 }
+
+// noRoomForALog certainly stops a start, which a full disk alone does not.
+func noRoomForALog(s *scene) { s.Data.Disk.V.Free, s.Data.HasLog = 0, false }

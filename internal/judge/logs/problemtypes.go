@@ -297,6 +297,10 @@ var runningProblems = []problemType{
 		phrases: []string{".crt", ".pem", ".key", "tls: ", "x509: ", "TLS", "cert-file", "key-file"},
 	},
 	{
+		id: check.CertificateFiles, level: etcdlog.Error, exits: true, verb: doesNotStart, text: "it cannot load its certificate or key",
+		pattern: regexp.MustCompile(`^creating peer listener failed: (x509|tls): `),
+	},
+	{
 		id: check.CertificateWrongName, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
 		text: "rejects a certificate that does not name the address of its host, as when it was copied from another one",
 		phrases: []string{
@@ -362,7 +366,7 @@ var lastResorts = []problemType{
 		},
 	},
 	{
-		id: check.WriteFailed, level: etcdlog.Fatal, verb: cannotRun, text: "it cannot write to its data directory",
+		id: check.WriteFailed, level: etcdlog.Fatal, verb: cannotRun, text: "it cannot write to its data directory or its write-ahead log",
 		phrases: []string{
 			"cannot write to ", "create snapshot directory", "failed to create WAL", "create wal error", "failed to save hard state", "failed to save Raft",
 			"failed to save state and entries", "failed to save snapshot", "save snapshot error", "failed to sync Raft", "failed to release ",

@@ -91,10 +91,12 @@ func ofFile(file string) []spoil {
 func ofCertificate(name string) []spoil {
 	names, hosts := []string{pki + name + ".crt"}, []string{"localhost", "127.0.0.1", Address}
 	return []spoil{
-		{name: name + " expired", names: names, do: func(m *member) {
+		{name: name + " expired", names: names, also: []check.ID{check.CertificateExpired}, do: func(m *member) {
 			m.issue(m.ca, name, etcdtest.Cert{Hosts: hosts, NotAfter: time.Now().Add(-time.Minute)})
 		}},
-		{name: name + " without the address", names: names, do: func(m *member) { m.issue(m.ca, name, etcdtest.Cert{Hosts: hosts[:2]}) }},
+		{name: name + " without the address", names: names, also: []check.ID{check.CertificateWrongName}, do: func(m *member) {
+			m.issue(m.ca, name, etcdtest.Cert{Hosts: hosts[:2]})
+		}},
 		{name: name + " of another authority", names: names, do: func(m *member) {
 			other, err := etcdtest.NewCA(m.t.TempDir(), "other")
 			etcdtest.OK(m.t, err)
@@ -121,7 +123,10 @@ func ofData() (all []spoil) {
 		spoil{name: "data missing", names: names, byCommands: true, do: script("rm -r " + dataDir)},
 		spoil{name: "data is a file", names: names, do: script("rm -r " + dataDir + "; touch " + dataDir)},
 		spoil{name: "data read-only", names: names, byCommands: true, do: script(remount + "mount -o remount,ro " + dataDir)},
-		spoil{name: "disk full", names: names, do: script(remount + "mount -o remount,size=$(du -sk " + dataDir + " | cut -f1)k " + dataDir)},
+		spoil{
+			name: "disk full", names: names, also: []check.ID{check.DiskFull, check.ErrorSurvived},
+			do: script(remount + "mount -o remount,size=$(du -sk " + dataDir + " | cut -f1)k " + dataDir),
+		},
 		spoil{name: "db locked", names: names, do: script("flock " + db + " sleep 1000 >/dev/null 2>&1 & until ! flock -n " + db + " true; do :; done")},
 		spoil{name: "db missing", names: names, do: script("rm " + db)},
 		spoil{name: "db cut off", names: names, do: script("truncate -s 10000 " + db)},
@@ -136,6 +141,7 @@ func ofData() (all []spoil) {
 
 // added are settings that people copy from elsewhere.
 func added() (all []spoil) {
+	inLog := map[string][]check.ID{"log-outputs": {check.LoggingInvalid}, "wal-dir": {check.WriteFailed}}
 	for _, s := range []setting{
 		{"enable-v2", "true"},
 		{"experimental-initial-corrupt-check", "true"},
@@ -154,7 +160,8 @@ func added() (all []spoil) {
 		{"auth-token", "jwt"},
 		{"listen-metrics-urls", "http://0.0.0.0:2380"},
 	} {
-		all = append(all, spoil{name: s.name + " is " + s.value, names: []string{s.name, variableOf(s.name)}, do: changed(s.name, s.value)})
+		names := []string{s.name, variableOf(s.name)}
+		all = append(all, spoil{name: s.name + " is " + s.value, names: names, also: inLog[s.name], do: changed(s.name, s.value)})
 	}
 	return all
 }

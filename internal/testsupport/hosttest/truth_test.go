@@ -31,7 +31,7 @@ func (m *member) holdAgainstTruth(s spoil, works bool, d diagnosis) {
 		}
 
 		if !s.bearsOut(f, works) {
-			m.t.Errorf("%s was not staged: %s %q (works=%t ended=%t)", f.ID, f.Text, f.Figures, works, ended)
+			m.t.Errorf("%s was not staged: %s %q", f.ID, f.Text, f.Figures)
 		}
 	}
 }
