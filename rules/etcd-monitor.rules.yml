@@ -1587,7 +1587,8 @@ groups:
       # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
       # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
       # hour disappears from the member's moving average (each probe weighs an eighth, one every
-      # 4 s) within five minutes, which `for` outlasts. The alert ends after those that it mutes.
+      # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+      # alerts that it mutes have passed.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((

@@ -606,7 +606,8 @@ spec:
         # the lower quartile is the median of those that measure the network. Only the lower bound of
         # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
         # One probe that hung for an hour disappears from the member's moving average (each probe
-        # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. The alert ends after those that it mutes.
+        # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+        # alerts that it mutes have passed.
         - alert: EtcdServerPeerRoundTripSlow
           expr: >-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(

@@ -5,6 +5,8 @@ package cluster
 type Disk struct {
 	WALFsync, WALFsyncP95           Opt[float64] // fsync of the write-ahead log
 	BackendCommit, BackendCommitP95 Opt[float64] // commit to the database file
+	// The means of the same samples are exact, unlike the percentiles. They are 0 without samples.
+	WALFsyncMean, BackendCommitMean float64
 }
 
 // Rate is how often clients other than etcd-monitor requested something.

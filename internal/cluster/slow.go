@@ -15,6 +15,14 @@ func (h DigestHistogram) FewSince(before DigestHistogram) (few DigestIncrease) {
 	return few
 }
 
+// MeanSince returns the mean of the observations since an earlier reading of the histogram; 0 without any.
+func (h DigestHistogram) MeanSince(before DigestHistogram) float64 {
+	if h.Count <= before.Count {
+		return 0
+	}
+	return (h.Sum - before.Sum) / float64(h.Count-before.Count)
+}
+
 // Above counts the observations that certainly exceed limit: those in buckets that begin there or
 // later.
 func (i DigestIncrease) Above(limit float64) int {
@@ -46,7 +54,7 @@ func (i DigestIncrease) Longest() float64 {
 const firstSyncBucket = 0.001
 
 // SyncAtLeast returns the lower bound of the bucket that holds a quantile of syncs. The samples may lie
-// anywhere in that bucket, so only this bound can be held against a limit.
+// anywhere in that bucket, so the buckets prove no more than this bound.
 func SyncAtLeast(quantile float64) float64 {
 	if quantile <= firstSyncBucket {
 		return 0

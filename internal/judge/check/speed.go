@@ -38,18 +38,20 @@ const (
 	degradedAfterStall = 5 * time.Minute
 )
 
-var fewSyncsLimit = fmt.Sprintf("The limit is rounded up to a bound of etcd's buckets. With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
+const alertRoundsUp = "The alert always rounds the limit up, because it reads only the buckets."
+
+var fewSyncsLimit = fmt.Sprintf("Unless the mean reaches the limit too, that is rounded up to a bound of etcd's buckets. With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
 
 var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps standing still for seconds.", Needs: []Source{ClientAPI, MemberMetrics},
@@ -93,8 +95,9 @@ const (
 // findSlowSyncs does not blame the disk, because a process that gets no CPU time measures slow syncs too.
 func findSlowSyncs(s *search, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
-	slow := func(id ID, severity cluster.Severity, threshold, what string, p99 cluster.Opt[float64], few cluster.DigestIncrease) bool {
-		least, limit := cluster.SyncAtLeast(p99.Or(0)), s.limit(threshold)
+	slow := func(id ID, severity cluster.Severity, threshold, what string, p99 cluster.Opt[float64], mean float64, few cluster.DigestIncrease) bool {
+		// Inside the bucket of the percentile, only the mean shows how high the samples lie.
+		least, limit := max(cluster.SyncAtLeast(p99.Or(0)), min(mean, p99.Or(0))), s.limit(threshold)
 		switch above := few.Above(limit); {
 		case limit > 0 && least >= limit:
 			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
@@ -107,9 +110,9 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		return true
 	}
 
-	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", disk.WALFsync, few.Fsyncs) ||
-		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", disk.WALFsync, few.Fsyncs)
-	slow(BackendCommitSlow, cluster.Warning, config.ThresholdBackendCommit, "backend commits", disk.BackendCommit, few.Commits)
+	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", disk.WALFsync, disk.WALFsyncMean, few.Fsyncs) ||
+		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", disk.WALFsync, disk.WALFsyncMean, few.Fsyncs)
+	slow(BackendCommitSlow, cluster.Warning, config.ThresholdBackendCommit, "backend commits", disk.BackendCommit, disk.BackendCommitMean, few.Commits)
 	if fsyncsSlow || disk.WALFsync.OK {
 		return
 	}

@@ -16,6 +16,10 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 		disk := cluster.Disk{WALFsync: cluster.Known(fsync), BackendCommit: cluster.Known(commit)}
 		return Three().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
 	}
+	mean := func(seconds float64) Cluster {
+		disk := cluster.Disk{WALFsync: cluster.Known(0.127), WALFsyncMean: seconds}
+		return Three().With(func(v *View) { v.Disks = map[cluster.ID]cluster.Disk{2: disk} })
+	}
 	few := func(slow, of int) Cluster {
 		fsyncs := syncs(of-slow, slices.Repeat([]float64{0.2}, slow)...)
 		return Three().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{2: {Fsyncs: fsyncs}} })
@@ -32,6 +36,8 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 	expect(t, check.Speed, []found{
 		// An estimate of 127 ms also results from fsyncs of 65 ms.
 		{name: "fsyncs in the bucket of the limit", cluster: p99(0.128, 0.001)},
+		{name: "fsyncs of 99 ms on average", cluster: mean(0.099)},
+		{name: "fsyncs of 101 ms on average", cluster: mean(0.101), want: "warning wal_fsync_slow m2"},
 		{name: "fsyncs of 129 ms", cluster: p99(0.129, 0.001), want: "warning wal_fsync_slow m2"},
 		{name: "fsyncs of 512 ms", cluster: p99(0.512, 0.001), want: "warning wal_fsync_slow m2"},
 		{name: "fsyncs of 513 ms", cluster: p99(0.513, 0.001), want: "critical wal_fsync_slow m2"},

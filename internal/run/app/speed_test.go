@@ -26,7 +26,7 @@ func TestSpeedAtDefaultThresholds(t *testing.T) {
 		want                string        // see wantStatus; "" if nothing may be found
 	}{
 		"usual":                  {read: 3 * ms, fsync: 4 * ms, commit: 12 * ms, length: 2 * time.Minute},
-		"just below the limits":  {read: 99 * ms, fsync: 64 * ms, commit: 128 * ms, length: 6 * time.Minute},
+		"just below the limits":  {read: 99 * ms, fsync: 99 * ms, commit: 249 * ms, length: 6 * time.Minute},
 		"reads above the limit":  {read: 101 * ms, want: "healthy slow_network"},
 		"reads below twice that": {read: 199 * ms, want: "healthy slow_network"},
 		"slow reads":             {read: 201 * ms, want: "degraded reads_slow"},

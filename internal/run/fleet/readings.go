@@ -157,6 +157,9 @@ func (w window) disk() cluster.Disk {
 		WALFsyncP95:      cluster.QuantileBetween(0.95, w.base.walFsync, w.last.walFsync),
 		BackendCommit:    cluster.QuantileBetween(0.99, w.base.backendCommit, w.last.backendCommit),
 		BackendCommitP95: cluster.QuantileBetween(0.95, w.base.backendCommit, w.last.backendCommit),
+
+		WALFsyncMean:      w.last.walFsync.MeanSince(w.base.walFsync),
+		BackendCommitMean: w.last.backendCommit.MeanSince(w.base.backendCommit),
 	}
 }
 
