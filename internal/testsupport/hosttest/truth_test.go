@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -30,7 +31,7 @@ func (m *member) holdAgainstTruth(s spoil, works bool, d diagnosis) {
 			}
 		}
 
-		if !s.bearsOut(f, works) {
+		if !s.bearsOut(f, works && !ended) {
 			m.t.Errorf("%s was not staged: %s %q", f.ID, f.Text, f.Figures)
 		}
 	}
@@ -41,7 +42,9 @@ func (s spoil) bearsOut(f check.Finding, works bool) bool {
 	switch {
 	case f.ID == check.DataOnWrongDisk, f.ID.Check().Subject == check.Versions:
 		return true // The data is in memory, and the version is what it is.
-	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause), f.ID == check.ShortOfCPU, f.ID == check.CauseUnknown:
+	case f.Severity == cluster.SeverityUnknown && f.Source != check.Host, f.ID == check.CauseUnknown:
+		return true // It claims nothing.
+	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause), f.ID == check.ShortOfCPU:
 		return true // Other tests share the processors.
 	case f.ID == check.MemberStopped, f.ID == check.Unreachable, f.ID == check.QuorumUnknown:
 		return !works
