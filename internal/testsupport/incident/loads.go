@@ -85,7 +85,7 @@ func openWatches(t testing.TB, client *clientv3.Client) {
 	for range 2000 {
 		responses := client.Watch(t.Context(), watched)
 		go func() {
-			for range responses { //nolint:revive // The events only have to be received.
+			for range responses { // The events only have to be received.
 			}
 		}()
 	}
