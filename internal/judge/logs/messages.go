@@ -37,8 +37,8 @@ type repeats struct {
 	meaning *meaning
 	quote   string
 	count   int64
-	rhythm  // zero for the lines of other programs
-	caller  netip.Addr
+	rhythm             // zero for the lines of other programs
+	caller  netip.Addr // of the last line, if that is about a connection
 
 	variants map[string]*repeats // the different lines, if the meaning says little about them
 }

@@ -83,12 +83,9 @@ func (m *member) try(s spoil, n *tally) {
 		return
 	}
 
-	withoutLog := withLog
-	if withLog.Health != "healthy" { // The log of a member that serves us is not read.
-		m.Run("rm -f " + Journal + " " + podLogs + "/*")
-		withoutLog = m.diagnose()
-		m.holdAgainstTruth(s, works, withoutLog)
-	}
+	m.Run("rm -f " + Journal + " " + podLogs + "/*")
+	withoutLog := m.diagnose()
+	m.holdAgainstTruth(s, works, withoutLog)
 	n.count(&n.failed, true)
 	n.count(&n.withLog, m.named(s, withLog, "with the log"))
 	n.count(&n.withoutLog, m.named(s, withoutLog, "without the log"))

@@ -46,6 +46,8 @@ func (s spoil) bearsOut(f check.Finding, works bool) bool {
 		return true // It claims nothing.
 	case f.ID.Has(check.Slowness) && !f.ID.Has(check.Cause), f.ID == check.ShortOfCPU:
 		return true // Other tests share the processors.
+	case f.Source == check.Log && f.ID.Check().Subject == check.Causes && !f.Ended.IsZero():
+		return true // They can also have made the member log a stall.
 	case f.ID == check.MemberStopped, f.ID == check.Unreachable, f.ID == check.QuorumUnknown:
 		return !works
 	}
