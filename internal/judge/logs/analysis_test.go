@@ -152,7 +152,11 @@ func TestVerdicts(t *testing.T) {
 		"drift":                    {log: line(0, "warn", "prober found high clock drift", `,"clock-drift":"3s"`), kinds: "clock_drift"},
 		"expired":                  {log: line(0, "warn", "rejected connection", `,"error":"x509: certificate has expired"`), kinds: "certificate_expired"},
 		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), kinds: "certificate_rejected"},
-		"partly understood":        {log: line(0, "info", "x", "") + "what\n", text: "Nothing is known about 1 other line"},
+		"a file is no connection": {
+			log:   line(0, "error", "creating peer listener failed", `,"error":"x509: malformed"`) + line(0, "fatal", "discovery failed", `,"error":"x509: malformed"`),
+			kinds: "certificate_files",
+		},
+		"partly understood": {log: line(0, "info", "x", "") + "what\n", text: "Nothing is known about 1 other line"},
 	} {
 		if r := explain(t, c.log); kinds(r) != c.kinds || !strings.Contains(r.Summary, c.text) {
 			t.Errorf("%s: got %q, %s", name, kinds(r), r.Summary)

@@ -23,10 +23,15 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 		p.outlived = a.Process != nil && a.outlives(p)
 	}
 
-	seen := map[problemKey]bool{}
+	// Several types may have the same words.
+	type statement struct {
+		text   string
+		member *member
+		peers  bool
+	}
+	seen := map[statement]bool{}
 	for _, p := range all {
-		key := p.problemKey
-		key.member = p.member.resolved()
+		key := statement{text: string(p.typ.id) + p.typ.text, member: p.member.resolved(), peers: p.peers}
 		if seen[key] || slices.ContainsFunc(all, p.followsFrom) {
 			continue
 		}
