@@ -97,7 +97,7 @@ func ofCertificate(name string) []spoil {
 		{name: name + " without the address", names: names, also: []check.ID{check.CertificateWrongName}, do: func(m *member) {
 			m.issue(m.ca, name, etcdtest.Cert{Hosts: hosts[:2]})
 		}},
-		{name: name + " of another authority", names: names, do: func(m *member) {
+		{name: name + " of another authority", names: names, also: []check.ID{check.CertificateOtherCA}, do: func(m *member) {
 			other, err := etcdtest.NewCA(m.t.TempDir(), "other")
 			etcdtest.OK(m.t, err)
 			m.issue(other, name, etcdtest.Cert{Hosts: hosts})
