@@ -40,11 +40,12 @@ type Analysis struct {
 
 	clientErrors, warnings map[string]*repeats
 
-	from, to time.Time
-	sequence int64 // the number of entries so far
-	sampled  bool  // etcd has probably left out lines
-	newTrace bool  // a trace has the form of etcd 3.7
-	inPast   bool  // the last entry is older than the Process, or than the recent past
+	from, to   time.Time
+	sequence   int64 // the number of entries so far
+	sampled    bool  // etcd has probably left out lines
+	newTrace   bool  // a trace has the form of etcd 3.7
+	toldToStop bool  // the log ends with a shutdown, whose errors are those of any other
+	inPast     bool  // the last entry is older than the Process, or than the recent past
 }
 
 // New returns an empty analysis. now supplies the year that syslog leaves out.

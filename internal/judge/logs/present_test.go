@@ -104,6 +104,16 @@ func presentOf(t *testing.T, a *Analysis, log string) (ids, said string) {
 	return strings.TrimSpace(ids), said + strings.Join(r.Evidence.Repeated, "")
 }
 
+// A member that is told to stop logs dozens of errors while it closes its connections. They say nothing about why it is down.
+func TestErrorsOfAShutdownAreNotRepeatedErrors(t *testing.T) {
+	noise := every(0.1, 11, 12, "error", "setting up serving from embedded etcd failed.", `,"error":"http: Server closed"`)
+	for log, want := range map[string]bool{noise: true, line(10, "info", "received signal; shutting down", "") + noise: false} {
+		if _, said := presentOf(t, New(start.Add(time.Minute)), log); strings.Contains(said, "Server closed") != want {
+			t.Errorf("want repeated errors: %t, got %q", want, said)
+		}
+	}
+}
+
 // etcd 3.4 writes the time of its host without a zone.
 func TestAnOldErrorEastOfGreenwich(t *testing.T) {
 	now := start.In(time.FixedZone("", 3600))

@@ -162,6 +162,7 @@ func (a *Analysis) followProcess(m *member, e *etcdlog.Entry) {
 		m.serving, m.fatalAt = false, moment{e.Time, a.sequence}
 	case beginsProcess(e), hasPrefix(e.Message, "received signal"):
 		m.serving, m.lastWords = false, lastWords{}
+		a.toldToStop = !beginsProcess(e)
 	case !m.serving && hasPrefix(e.Message, "ready to serve client requests", "request stats", "finished scheduled compaction"):
 		m.serving = true
 		for key, p := range a.problems {
