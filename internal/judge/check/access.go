@@ -52,8 +52,13 @@ func findMissingPermissions(s *search) {
 		return f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
 	}
 	unanswered := slices.DeleteFunc(slices.Clone(v.Failed), func(f cluster.EndpointFailure) bool { return f.Failure.Login != cluster.LoginUnanswered })
+	// etcd 3.4 returns its status to anybody, so only the read shows that.
+	readRejected := func(m cluster.Member) bool {
+		return m.Read.Outcome == cluster.ReadFailed && rejected(cluster.EndpointFailure{Failure: m.Read.Failure})
+	}
+
 	switch {
-	case slices.ContainsFunc(v.Failed, rejected):
+	case slices.ContainsFunc(v.Failed, rejected), slices.ContainsFunc(v.Members, readRejected):
 		s.add(LoginRejected, cluster.Warning, "", "etcd rejects our requests, because the login is missing or wrong.")
 	case len(unanswered) > 0:
 		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login does not finish in time, so etcd has neither accepted nor rejected it.")

@@ -44,6 +44,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 		ID: CertificateWrongName, Meaning: "The certificate of a member does not name its address.", Needs: []Source{Handshakes, Log},
 		Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: oursFirst(expectItsName, "Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
+			"If NAT lies between the members, remove that instead: etcd also checks the address from which a peer connects. "+
 			"There, this shows what it names:", "openssl x509 -noout -subject -ext subjectAltName -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},

@@ -78,7 +78,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
 	},
 	{
-		ID: MemberWaitsForPeers, Meaning: "A member of this host runs, and serves no client, as it does after a start until it has a quorum.", Needs: onHostOnly,
+		ID: MemberWaitsForPeers, Meaning: "A member of this host runs and does not answer, as after a start until it has a quorum, or under overload.", Needs: onHostOnly,
 		Runbook: "EtcdQuorumLost", Explains: []ID{Unreachable, CauseUnknown}, Steps: startThePeers,
 	},
 	{
@@ -108,7 +108,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: PeerURLChanged, Meaning: "The peer URL in the settings of a member is not the one in the member list.", Needs: onHostOnly,
-		Explains: slices.Concat(whenRejected, []ID{PeerSchemeDiffers, PeerPortClosed, CauseUnknown}),
+		Explains: slices.Concat(whenRejected, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
 		Runbook:  newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
 	},
 	{
@@ -172,8 +172,9 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 	}
 
 	return []display.Step{
-		s.lookAtMember("See whether the other members run. Start any that does not, also one that was added and has never run: none can be " +
-			"removed without a quorum. If they run, check the network to their peer URLs. On their hosts:"),
+		display.Do("See whether it is busy or stopped. Many logins with a password, for example, use up its processors:", "top -b -n 1 | head -n 15"),
+		s.lookAtMember("If it is idle, see whether the other members run. Start any that does not, also one that was added and has never run: none can be " +
+			"removed without a quorum. If they run, check the network to their peer URLs, also with large packets. On their hosts:"),
 		display.Do("If they are lost for good, this prints how to go on without them. It changes nothing:", s.ctl("repair quorum --data-dir="+dir)),
 	}
 }

@@ -77,6 +77,14 @@ func (in *inspection) checkWALDir() {
 	}
 }
 
+// keyInFile returns how a flag for TLS is written in a configuration file, which ignores it under its own name.
+func keyInFile(flag string) string {
+	if key, ofPeers := strings.CutPrefix(flag, "peer-"); ofPeers {
+		return key + " below peer-transport-security"
+	}
+	return flag + " below client-transport-security"
+}
+
 // checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
 func (in *inspection) checkTLSFlags(s side) bool {
 	if !in.Settings.Get(s.prefix + "auto-tls").Off() {
@@ -86,7 +94,10 @@ func (in *inspection) checkTLSFlags(s side) bool {
 	for _, name := range []string{s.prefix + "cert-file", s.prefix + "key-file"} {
 		if missing := in.Settings.Get(name); missing.Value.Absent() {
 			url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
-			in.add(CertificateFiles, stopsStart, in.edit(url, "Set "+name+", or use http"), "%v has https, but %s is not set", url, name)
+			if url.Form == host.Key {
+				name = keyInFile(name)
+			}
+			in.add(CertificateFiles, stopsStart, in.edit(url, "Set "+name+" for the URL"), "%v has https, but %s is not set", url, name)
 			return false
 		}
 	}

@@ -212,7 +212,7 @@ func (in *inspection) checkIgnored() {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
 		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
+			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
 				"and peer-transport-security, without peer-, and no others do", s)
 		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
 			in.add(SettingIgnored, stopsNothing, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",

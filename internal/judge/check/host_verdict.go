@@ -192,7 +192,8 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	}
 
 	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
-	f.Text = fmt.Sprintf("Member %s runs, but answers no client. Its cluster has %d voting members, so it probably waits for a quorum.", in.label(), size)
+	f.Text = fmt.Sprintf("Member %s runs, but does not answer us in time. It may be waiting for a quorum of its %d voting members "+
+		"or for their data, or it is overloaded or hangs.", in.label(), size)
 	return []Finding{f}
 }
 

@@ -30,7 +30,7 @@ var (
 
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
-		ID: MemberUnstarted, Meaning: "A member was added and has never started.", Needs: []Source{ClientAPI},
+		ID: MemberUnstarted, Meaning: "A member was added and has never joined.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberUnstarted",
 		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
@@ -70,6 +70,10 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 func findMemberState(s *search, m *cluster.Member) {
 	hasQuorum, before := cluster.IsTrue(s.Verdict.HasQuorum), len(s.found)
 	switch {
+	case !m.Started && s.peerPortOpen(m):
+		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
+			"Member %s was added and has not finished joining. Its peer port is open, so it has probably been started.", m.Label)
+		f.Figures, f.runs = s.peerPortFigures(m), true
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started.", m.Label).Figures = s.peerPortFigures(m)
 	case cluster.IsFalse(m.Up):
@@ -180,6 +184,9 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 
 	remove := "etcdctl member remove " + m.ID.String()
 	switch {
+	case f.runs:
+		return []display.Step{s.lookAtMember("It joins once it has received the data. If that does not end, check that large packets " +
+			"pass between the members (MTU), and read its log. On its host:")}
 	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Leave the learner " + m.Label + " for later: it has no vote, and cannot be removed without a quorum.")
 	case m.Learner:

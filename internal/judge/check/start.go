@@ -97,8 +97,8 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 		Steps: fixed("Give the user of etcd access to the path in that line. After a restore as root, the data directory has the wrong owner."),
 	},
 	{
-		ID: DataDirLocked, Meaning: "Another process uses the data directory of a member.",
-		Steps: fixed("On its host, find the other etcd:", "pgrep -a etcd"),
+		ID: DataDirLocked, Meaning: "Another process uses the data directory of a member, or its database is slow to open.",
+		Steps: fixed("On its host, look for a second etcd. If there is none, a large database is still being opened: give it time, also in a liveness probe.", "pgrep -a etcd"),
 	},
 	{
 		ID: DataDirUnusable, Meaning: "A member cannot open its data directory, or the directory is not that of a member.",

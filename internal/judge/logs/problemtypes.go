@@ -44,7 +44,12 @@ var hostProblems = []problemType{
 	},
 	{
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process uses its data directory",
-		phrases: []string{"file already locked", "db file is flocked by another process", "another etcd process is using"},
+		phrases: []string{"file already locked"},
+	},
+	{ // etcd logs these after ten seconds of waiting, whatever the reason.
+		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart,
+		text:    "its database is slow to open, or another process uses its data directory",
+		phrases: []string{"db file is flocked by another process", "another etcd process is using"},
 	},
 	{
 		id: check.FileLimitTooLow, level: etcdlog.Error, verb: doesNotStart, text: "its limit on open files is too low",
@@ -302,7 +307,7 @@ var runningProblems = []problemType{
 	},
 	{
 		id: check.CertificateWrongName, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text: "rejects a certificate that does not name the address of its host, as when it was copied from another one",
+		text: "rejects a certificate that does not name the address at which it is used, as after a copy from another host, or behind NAT",
 		phrases: []string{
 			"does not match any of DNSNames", "certificate is valid for", "contain any IP SANs", "not valid for any names", "legacy Common Name",
 		},

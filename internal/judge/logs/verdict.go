@@ -153,7 +153,7 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 			"and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
-		f := causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down: %s.",
+		f := causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down or has another address: %s.",
 			calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
 		f.To = total.timeouts.last
 		return f

@@ -16,7 +16,7 @@ import (
 type Member struct {
 	Name    string              `json:"name"`
 	ID      string              `json:"id"`
-	Role    string              `json:"role"` // leader, follower or learner; voter if it does not answer
+	Role    string              `json:"role"` // leader, follower or learner; voter if that is unknown
 	Health  cluster.HealthState `json:"health"`
 	Version string              `json:"version,omitempty"`
 
@@ -55,6 +55,8 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 		out.Role = "learner"
 	case m.ID == e.Verdict.Leader.Leader:
 		out.Role = "leader"
+	case cluster.IsTrue(m.IsLeader):
+		out.Role = "voter" // No read has confirmed its claim.
 	}
 
 	if q, ok := e.Quotas[m.ID]; ok {

@@ -245,5 +245,10 @@ func (c Cluster) Findings() []check.Finding {
 
 func slowLogin(a *cluster.Answer, l *cluster.ListedMember) {
 	Fails(cluster.ReasonAuth)(a, l)
-	a.StatusFailure.Login = cluster.LoginUnanswered
+	a.StatusFailure.Login, a.Read.Failure.Login = cluster.LoginUnanswered, cluster.LoginUnanswered
+}
+
+// readRejected is a member of etcd 3.4 that wants a login.
+func readRejected(a *cluster.Answer, _ *cluster.ListedMember) {
+	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{Reason: cluster.ReasonAuth}}
 }

@@ -44,6 +44,7 @@ var Examples = []Example{
 	{check.MemberDataDiffers, Three().With(lowerRevision(2)), "Member m2 has other data than the rest"},
 
 	{check.MemberUnstarted, Of(Well, Well, Well, Unstarted), "Member 4 was added and has never started."},
+	{check.MemberUnstarted, Of(Well, Unstarted).PeerPorts("", ""), "Member 2 was added and has not finished joining."},
 	{check.MemberDown, Of(Well, Well, Killed), "Member m3 does not answer. Nothing listens at its address."},
 	{check.MemberDown, Of(Well, Well, Fails(cluster.ReasonTimeout)).PeerPorts("", "", ""), "Its peer port is open, so its process hangs"},
 	{check.PartitionSuspected, Of(Well, Well, Leaderless), "Member m3 answers, but appears to be cut off from its peers."},
@@ -58,6 +59,7 @@ var Examples = []Example{
 	{check.ClientURLLocal, Of(Listed("http://0.0.0.0:2379", "http://m1:2380")), "advertises only http://0.0.0.0:2379"},
 
 	{check.LoginRejected, Of(Fails(cluster.ReasonAuth)), "the login is missing or wrong"},
+	{check.LoginRejected, Of(readRejected), "the login is missing or wrong"},
 	{check.LoginUnanswered, Of(slowLogin), "neither accepted nor rejected"},
 	{check.StatusDenied, Of(Fails(cluster.ReasonDenied)), "not permitted to read the status"},
 	{check.HashDenied, Three().With(hashDenied), "not permitted to read their hashes"},
