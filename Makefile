@@ -60,18 +60,19 @@ help: ## list the targets
 
 .PHONY: build
 build: ## build bin/etcd-monitor
-	$(BUILD) -o bin/etcd-monitor ./cmd/etcd-monitor
+	@echo "building bin/etcd-monitor; the first build takes minutes"
+	@$(BUILD) -o bin/etcd-monitor ./cmd/etcd-monitor
 
 # Not with go run, which reports every Ctrl-C as an error. With the same flags as the
 # exporter, so that nothing is compiled twice.
 .PHONY: run
 run: build ## run a local etcd cluster and an exporter that monitors it
-	$(BUILD) -o .build/run ./tools/run
+	@$(BUILD) -o .build/run ./tools/run
 	@exec .build/run --exporter bin/etcd-monitor
 
 .PHONY: demo
 demo: build tools ## run the whole system on this machine, with a menu of faults
-	$(BUILD) -o .build/demo ./tools/demo
+	@$(BUILD) -o .build/demo ./tools/demo
 	@exec .build/demo --prometheus "$$(tools/build.sh prometheus)" \
 		--alertmanager "$$(tools/build.sh alertmanager)" --pushgateway "$$(tools/build.sh pushgateway)"
 

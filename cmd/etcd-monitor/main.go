@@ -156,7 +156,8 @@ func parseWithFiles(ctx context.Context, app *kingpin.Application, args []string
 
 // newApp declares all commands with their flags.
 func newApp(stdout, stderr io.Writer) (*kingpin.Application, []verb) {
-	app := cli.NewApp("Monitors etcd clusters: metrics for Prometheus, a status page, an API, and tools for diagnosis and benchmarks.", examples, stdout, stderr)
+	app := cli.NewApp("Monitors etcd clusters: metrics for Prometheus, a status page, an API, and tools for diagnosis and benchmarks.",
+		overview, examples, stdout, stderr)
 	app.Version(version.Print("etcd-monitor")).VersionFlag.NoEnvar()
 	app.HelpFlag.Short('h').Help("Show help. With a command, show the help of that command.").NoEnvar()
 	app.DefaultEnvars()

@@ -2,8 +2,12 @@ package main
 
 import (
 	"bytes"
+	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,6 +37,57 @@ func TestExamples(t *testing.T) {
 		run(append(strings.Fields(command), "--help"), &stdout, &stderr)
 		if !strings.Contains(stdout.String(), "Example:\n  "+whole) {
 			t.Errorf("%s --help does not show its example:\n%s", command, &stdout)
+		}
+	}
+}
+
+func help(command string) string {
+	var stdout bytes.Buffer
+	run(append(strings.Fields(command), "--help"), &stdout, io.Discard)
+	return stdout.String()
+}
+
+// TestHelpFitsTwoScreens also checks that the overview, which is written by hand, has each command and only real flags.
+func TestHelpFitsTwoScreens(t *testing.T) {
+	text := help("")
+	if lines := strings.Count(text, "\n"); lines > 48 {
+		t.Errorf("--help has %d lines:\n%s", lines, text)
+	}
+	for line := range strings.Lines(overview) {
+		if len(line) > 81 {
+			t.Errorf("this does not fit 80 columns: %s", line)
+		}
+	}
+
+	app, _ := newApp(io.Discard, io.Discard)
+	for _, c := range app.Model().Commands {
+		if !c.Hidden && c.Name != "help" && !strings.Contains(text, "\n  "+c.Name+" ") {
+			t.Errorf("--help lacks the command %s", c.Name)
+		}
+	}
+	usual, _, _ := strings.Cut(overview, `"etcd-monitor <command>`)
+	for _, match := range regexp.MustCompile(`--([\w.-]+)`).FindAllStringSubmatch(usual, -1) {
+		if app.GetCommand("serve").GetFlag(match[1]) == nil {
+			t.Errorf("serve has no flag %s", match[0])
+		}
+	}
+}
+
+// TestEverySwitchShowsItsDefault reads the help of each command.
+func TestEverySwitchShowsItsDefault(t *testing.T) {
+	commands := append(slices.Collect(maps.Keys(examples)), "ctl defrag", "ctl member remove")
+	want := map[string]string{
+		"collector.hash": "off.", "collector.quorum": "on.", "cleanup": "on.", "fuse-alarm": "on.", "fuse-leader-change": "off.",
+		"discover-members": "on; off with a password.",
+	}
+
+	for _, command := range commands {
+		for _, text := range strings.Split(strings.Join(strings.Fields(help(command)), " "), "--[no-]")[1:] {
+			name, _, _ := strings.Cut(text, " ")
+			_, shown, found := strings.Cut(text, "Default: ")
+			if name != "help" && name != "version" && (!found || !strings.HasPrefix(shown, want[name])) {
+				t.Errorf("%s --help does not show the default %s of --%.200s", command, want[name], text)
+			}
 		}
 	}
 }

@@ -139,6 +139,7 @@ type Flag struct {
 	Key      string // in the file
 	Variable string // of the environment
 	Default  string
+	Derived  string // in place of Default, in words, if that depends on other keys
 	Help     string
 	Switch   bool // a boolean without a value: --name, --no-name
 }
@@ -152,7 +153,7 @@ var flags = sync.OnceValue(func() []Flag {
 	for _, k := range keys {
 		if k.flag != "" {
 			all = append(all, Flag{
-				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def,
+				Name: k.flag, Key: k.path, Variable: k.env(), Default: k.def, Derived: k.derived,
 				Help: k.help(), Switch: k.kind == kindBool,
 			})
 		}

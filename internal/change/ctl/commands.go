@@ -123,7 +123,7 @@ func (c *command) run(ctx context.Context, t *target, args []string, stdout, std
 
 // parse returns the action that the arguments ask for, or nil if it has printed the help.
 func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli.Action, error) {
-	app := cli.NewApp(c.help, map[string]string{"ctl " + c.name: c.example}, stdout, stderr)
+	app := cli.NewApp(c.help, "", map[string]string{"ctl " + c.name: c.example}, stdout, stderr)
 	app.HelpFlag.Short('h').Help("Show help.")
 	helped := false
 	app.Terminate(func(int) { helped = true })

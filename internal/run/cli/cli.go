@@ -15,13 +15,15 @@ import (
 type Action func(ctx context.Context, stdout, stderr io.Writer) error
 
 // NewApp returns a parser with the help of etcd-monitor. examples has a command line for the
-// help of each command, by its full name.
-func NewApp(help string, examples map[string]string, stdout, stderr io.Writer) *kingpin.Application {
+// help of each command, by its full name. overview ends the help of the program itself.
+func NewApp(help, overview string, examples map[string]string, stdout, stderr io.Writer) *kingpin.Application {
 	app := kingpin.New("etcd-monitor", help)
 	app.UsageWriter(helpWriter{stdout}).ErrorWriter(stderr)
 	app.UsageTemplate(usageTemplate).UsageFuncs(template.FuncMap{
-		"Groups":  groupFlags,
-		"Example": func(command string) string { return examples[command] },
+		"Groups":       groupFlags,
+		"WithDefaults": withDefaults,
+		"Overview":     func() string { return overview },
+		"Example":      func(command string) string { return examples[command] },
 	})
 	return app
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,8 +10,7 @@ import (
 
 // usageTemplate is the output of --help. For a command it shows an example, the
 // subcommands and the flags by group, with the command's own flags first. For the program
-// it shows all commands and the flags of the default command, which most people are
-// looking for.
+// it shows the overview.
 const usageTemplate = `{{define "arguments" -}}
 {{if .FlagSummary}} {{.FlagSummary}}{{end -}}
 {{range .Args}} {{if .Required}}<{{.Name}}>{{else}}[<{{.Name}}>]{{end}}{{if .Value|IsCumulative}}...{{end}}{{end -}}
@@ -18,7 +18,7 @@ const usageTemplate = `{{define "arguments" -}}
 
 {{define "groups"}}{{range .}}
 {{.Title}}:
-{{.Flags|FlagsToTwoColumns|FormatTwoColumns}}{{end}}{{end -}}
+{{.Flags|WithDefaults|FlagsToTwoColumns|FormatTwoColumns}}{{end}}{{end -}}
 
 {{with .Context.SelectedCommand -}}
 usage: etcd-monitor {{.FullCommand}}{{template "arguments" .}}{{if .Commands}} <command>{{end}}
@@ -34,7 +34,7 @@ Arguments:
 {{- if .Commands}}
 Commands:
 {{range .FlattenedCommands}}{{if not .Hidden}}  {{.FullCommand}}{{template "arguments" .}}
-{{.Help|Wrap 6}}{{with .Flags|FlagsToTwoColumns}}
+{{.Help|Wrap 6}}{{with .Flags|WithDefaults|FlagsToTwoColumns}}
 {{FormatTwoColumnsWithIndent . 6 2}}{{end}}
 {{end}}{{end}}{{end -}}
 {{template "groups" Groups .Flags $.Context.Flags}}
@@ -44,18 +44,7 @@ usage: etcd-monitor [<command>] [<flags>]
 {{.App.Help|Wrap 0}}
 Example:
   {{Example ""}}
-
-Commands ("etcd-monitor <command> --help" shows the details):
-{{range .App.FlattenedCommands}}{{if not .Hidden}}  {{.FullCommand}}
-{{.Help|Wrap 6}}{{end}}{{end}}
-{{- range .App.Commands}}{{if .Default}}
-The flags of {{.FullCommand}}, the default command, by group:
-{{template "groups" Groups .Flags .Flags}}{{end}}{{end}}
-{{- template "groups" Groups .Context.Flags .Context.Flags}}
-Shell completion (put the line into ~/.bashrc or ~/.zshrc):
-  eval "$(etcd-monitor --completion-script-bash)"
-  eval "$(etcd-monitor --completion-script-zsh)"
-{{end -}}
+{{Overview}}{{end -}}
 `
 
 // flagGroup is a part of the flags in a help text.
@@ -141,4 +130,25 @@ func titleOf(f *kingpin.FlagModel) string {
 		}
 	}
 	return title
+}
+
+// withDefaults returns the flags with the default of each switch in its help. Kingpin shows none,
+// so a collector that is off would look like one that is on.
+func withDefaults(flags []*kingpin.FlagModel) []*kingpin.FlagModel {
+	shown := make([]*kingpin.FlagModel, len(flags))
+	for i, f := range flags {
+		shown[i] = new(*f)
+		if f.IsBoolFlag() && f.Name != "help" && f.Name != "version" && !strings.Contains(f.Help, "Default: ") {
+			shown[i].Help += " Default: " + defaultOfSwitch(f) + "."
+		}
+	}
+	return shown
+}
+
+func defaultOfSwitch(f *kingpin.FlagModel) string {
+	text := cmp.Or(strings.Join(f.Default, ""), "false")
+	if key, isKey := f.Value.(*KeyFlag); isKey {
+		text = cmp.Or(key.Derived, text)
+	}
+	return strings.NewReplacer("true", "on", "false", "off").Replace(text)
 }
