@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
@@ -19,10 +20,21 @@ var pictures = map[string]struct {
 	until  string
 }{
 	"fleet":     {until: "Certificates and monitoring"},
-	"cluster":   {chosen: ofClusters(memberDown), until: "Latency"},
-	"member":    {chosen: grafanatest.Values{"cluster": {memberDown}, "member": {"etcd+b"}}, until: "Requests"},
+	"cluster":   {chosen: ofClusters("prod"), until: "Latency"},
+	"member":    {chosen: grafanatest.Values{"cluster": {"prod"}, "member": {"etcd-2"}}, until: "Requests"},
 	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, until: "Trends"},
 	"native":    {chosen: ofClusters(quorumLost), until: "Requests"},
+}
+
+// plainNames replaces the names with special characters, which the scenes have for the sake of other tests.
+var plainNames = strings.NewReplacer(memberDown, "prod", healthy, "billing", "etcd.a", "etcd-1", "etcd+b", "etcd-2", "etcd c", "etcd-3")
+
+// forPictures leaves out the scene of the dead exporter, whose alert every picture would show beside its own fault.
+func forPictures(s *recordedSeries) bool {
+	for name, value := range s.Labels {
+		s.Labels[name] = plainNames.Replace(value)
+	}
+	return s.Labels["cluster"] != exporterDead && s.Labels["job"] != "etcd-monitor-lab" && s.Labels["alertname"] != "EtcdMonitorDown"
 }
 
 // TestPictures draws the pictures of the manual from the recorded scenes.
@@ -33,7 +45,7 @@ func TestPictures(t *testing.T) {
 	}
 
 	const width, rowHeight = 1800, 38
-	r, all := readRecording(t).replay(t), bundled(t)
+	r, all := readRecording(t).with(forPictures).replay(t), bundled(t)
 	pages, heights := map[string]grafanatest.Page{}, map[string]int{}
 	for name, picture := range pictures {
 		panels := all[name].Panels

@@ -34,9 +34,8 @@ func vitals() []*panel {
 	return []*panel{
 		stat("Quorum", "Whether the cluster has a quorum, confirmed by a linearizable read from etcd-monitor.", now("{{cluster}}", quorum())).
 			words(quorumWords).runbooks("EtcdQuorumLost"),
-		stat("Leader", "The member that claims to be the leader and serves linearizable reads.",
-			now("{{cluster}} {{member}}", eachCluster(leader(), led+" == 0"))).
-			names().words(leaderWords),
+		leaderTile("The member that claims to be the leader and serves linearizable reads.", "member",
+			leader(), saying("member", noLeader, led+" == 0"), saying("member", "unknown", knownClusters())),
 		stat("Leader since", "When etcd-monitor first saw the current leader.",
 			now("{{cluster}}", since)).
 			unit("dateTimeFromNow").colors("blue").words(says(0, "no change seen", "blue", -1, "no leader", "red")),

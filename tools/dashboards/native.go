@@ -86,9 +86,9 @@ func nativeVitals() []*panel {
 		stat("Without leader", "Members that see no leader. If it is all of them, the quorum is lost.",
 			now("without leader", count(once(led), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
-		stat("Leader", "The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
-			now("{{cluster}} {{instance}}", firstOf(leaders+" == 1", most("max", perCluster, orJob(led))+" == 0"))).
-			names().words(leaderWords).runbooks("EtcdServerMultipleLeaders").size(4, 4),
+		leaderTile("The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
+			"instance", leaders+" == 1", saying("instance", noLeader, most("max", perCluster, orJob(led))+" == 0")).
+			runbooks("EtcdServerMultipleLeaders").size(4, 4),
 		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count. The limit of the alert depends on the number of members.",
 			now("{{cluster}}", most("max", perCluster, orJob(elections)))).decimals(0).colors("blue").
 			runbooks("EtcdServerLeaderFlapping").size(4, 4),

@@ -57,6 +57,17 @@ func stat(title, description string, targets ...target) *panel {
 	return p
 }
 
+const noLeader = "no leader"
+
+// leaderTile shows a label in large type, from the first query that has a result for a cluster. Grafana
+// shows a label as the value only if it is a column of a table, and names each tile after the other label.
+func leaderTile(description, label string, queries ...string) *panel {
+	t := now("", firstOf(queries...))
+	t.Format = "table"
+	return stat("Leader", description, t).names().colors("blue").words(leaderWords).
+		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true})
+}
+
 func lastValue() map[string]any {
 	return map[string]any{"calcs": []string{"lastNotNull"}, "fields": "", "values": false}
 }

@@ -107,7 +107,7 @@ func says(all ...any) []mapping {
 
 var (
 	quorumWords = says(1, "yes", "green", 0, "LOST", "red", -1, "unknown", grey)
-	leaderWords = says(1, "leads", "blue", 0, "no leader", "red")
+	leaderWords = says(noLeader, noLeader, "red", "unknown", "unknown", grey)
 	upWords     = says(1, "yes", "green", 0, "NO", "red", -1, "unknown", grey)
 	stateWords  = says(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
 		5, "leads, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
