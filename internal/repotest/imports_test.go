@@ -57,7 +57,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/hosttest"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
-	{"generators", []string{"tools/dashboards"}},
+	{"generators", []string{"tools/dashboards", "tools/rules"}},
 	{"installation", []string{"deploy"}},              // tests only
 	{"the repository", []string{"internal/repotest"}}, // tests only
 }

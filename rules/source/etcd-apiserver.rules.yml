@@ -1,0 +1,365 @@
+# Alerts for the etcd of a Kubernetes cluster, based only on the metrics of its API
+# server (Kubernetes 1.25 or later). They are for managed control planes, such as EKS,
+# GKE and AKS, which give no access to etcd itself.
+#
+# No metric reports the quota of the database, so you must set it:
+#
+#   etcd-monitor render rules apiserver --quota=SIZE
+#
+# Until then, EtcdAPIServerMetricsMissing fires in place of the alerts that need it.
+#
+# The labels of alerts are those of etcd-monitor.rules.yml, with origin="apiserver". The
+# kinds are different ones, because the runbooks are: they need only kubectl.
+#
+# * Give the targets a label `cluster`. Without one, the job name serves as the cluster,
+#   as in etcd-native.rules.yml. That is the only purpose of
+#     label_replace(label_join(X, "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+#   in the alerts. Recorded series then have `job` in place of `cluster`, as they do there.
+# * Names and labels differ between releases of Kubernetes. The recording rules hide
+#   that from the alerts and the dashboard. All rules are in one group, so that each reads
+#   what the same evaluation has recorded.
+# * Every API server reports the same database, so sizes and counts are maximums, not
+#   sums. They are -1 if the API server could not read them, and are left out then.
+# * A page stays for a day if its input disappears: the API server may have died of the fault.
+#   Its value is 0 then, and its text says that there is no measurement.
+#
+# Requires Prometheus 2.42 or later.
+groups:
+  - name: etcd-apiserver
+    rules:
+      # The quota in bytes; 0 means that it is not set. A series with a cluster's name in
+      # the label `name`, or in `cluster`, overrides the one without.
+      - record: etcd_apiserver:configured_quota_bytes
+        expr: >-
+          vector(0)
+
+      # The clusters whose API server is scraped. Other programs export this metric too,
+      # but serve no namespaces.
+      - record: etcd_apiserver:scraped
+        expr: >-
+          group by (cluster, job) (@cluster_or_job(
+            last_over_time(apiserver_request_total{resource="namespaces"}[5m])
+          ))
+
+      # The size of the file, free pages included, which is what etcd compares with its
+      # quota. Each scrape may reach another member, hence the maximum over time.
+      #
+      # Since 1.28 there is one series for each storage cluster: etcd-0, and more if some
+      # resources are stored apart. Its label was first called `cluster`, which Prometheus
+      # renames to exported_cluster if the target has that label too. The two earlier
+      # metrics have a series for each endpoint, and do not show which belong together.
+      # Single quotes mark the API server's label, which stays if a site renames ours.
+      - record: etcd_apiserver:db_size_bytes
+        expr: >-
+          max by (cluster, job, storage) (@cluster_or_job(
+            label_replace(max_over_time(apiserver_storage_size_bytes{storage_cluster_id!=""}[5m]), "storage", "$1", "storage_cluster_id", "(.*)") > 0
+            or label_replace(max_over_time(apiserver_storage_size_bytes{storage_cluster_id="",exported_cluster!=""}[5m]), "storage", "$1", "exported_cluster", "(.*)") > 0
+            or label_replace(label_replace(
+              max_over_time(apiserver_storage_size_bytes{storage_cluster_id="",exported_cluster=""}[5m])
+            , "storage", "$1", 'cluster', "(etcd-[0-9]+)"), 'cluster', "", 'cluster', "etcd-[0-9]+") > 0
+          ))
+          or on (cluster, job)
+          max by (cluster, job) (@cluster_or_job(
+            max_over_time(apiserver_storage_db_total_size_in_bytes[5m]) > 0
+            or max_over_time(etcd_db_total_size_in_bytes[5m]) > 0
+          ))
+
+      - record: etcd_apiserver:quota_bytes
+        expr: >-
+          min by (cluster, job) (
+            label_join(group by (cluster, job) (etcd_apiserver:scraped or etcd_apiserver:db_size_bytes), "name", "", "cluster", "job")
+            * on (name) group_left min by (name) (label_replace(etcd_apiserver:configured_quota_bytes > 0, "name", "$1", "cluster", "(.+)"))
+          )
+          or group by (cluster, job) (etcd_apiserver:scraped or etcd_apiserver:db_size_bytes)
+          * on () group_left min(etcd_apiserver:configured_quota_bytes{name="",cluster=""} > 0)
+
+      # Since 1.34 the group has its own label. `resource` here is always what kubectl
+      # accepts, such as pods or deployments.apps.
+      - record: etcd_apiserver:objects
+        expr: >-
+          max by (cluster, job, resource) (@cluster_or_job(
+            label_replace(label_join(
+              last_over_time(apiserver_resource_objects[5m]) >= 0 or last_over_time(apiserver_storage_objects[5m]) >= 0
+            , "resource", ".", "resource", "group"), "resource", "$1", "resource", "(.*)[.]")
+          ))
+
+      # An estimate without old revisions, since 1.34.
+      - record: etcd_apiserver:resource_size_bytes
+        expr: >-
+          max by (cluster, job, resource) (@cluster_or_job(
+            label_replace(label_join(
+              last_over_time(apiserver_resource_size_estimate_bytes[5m]) >= 0
+            , "resource", ".", "resource", "group"), "resource", "$1", "resource", "(.*)[.]")
+          ))
+
+      # Successful requests that change objects, per second. Reviews and tokens are not
+      # stored. The metrics of requests to etcd would not do: before 1.34 they have a label
+      # `type` with names that kubectl does not accept.
+      - record: etcd_apiserver:writes:rate5m
+        expr: >-
+          sum by (cluster, job, resource) (@cluster_or_job(
+            label_replace(label_join(
+              max by (cluster, job, instance, group, version, resource, subresource, scope, verb, code) (
+                rate(apiserver_request_total{@writes_to_etcd(),code=~"2.."}[5m])
+              )
+            , "resource", ".", "resource", "group"), "resource", "$1", "resource", "(.*)[.]")
+          ))
+
+      # Lists are left out: they take as long as they are large.
+      - record: etcd_apiserver:request_duration_seconds:p99
+        expr: >-
+          histogram_quantile(0.99,
+            sum by (cluster, job, operation, le) (@cluster_or_job(
+              rate(etcd_request_duration_seconds_bucket{operation=~"get|create|update|delete"}[5m])
+            ))
+          )
+          or histogram_quantile(0.99,
+            sum by (cluster, job, operation) (@cluster_or_job(
+              rate(etcd_request_duration_seconds{operation=~"get|create|update|delete"}[5m])
+            ))
+          )
+
+      # The fraction of writes that fail. The counter of errors exists only after the first
+      # one. Before 1.28 errors of etcd are not counted, and the API server's own responses
+      # stand in, which include failures of admission webhooks.
+      - record: etcd_apiserver:write_errors:ratio_rate5m
+        expr: >-
+          sum by (cluster, job) (@cluster_or_job(
+            rate(etcd_request_errors_total{operation=~"create|update|delete"}[5m])
+            or 0 * rate(etcd_requests_total{operation=~"create|update|delete"}[5m])
+          ))
+          /
+          (sum by (cluster, job) (@cluster_or_job(
+            rate(etcd_requests_total{operation=~"create|update|delete"}[5m])
+          )) > 0)
+          or
+          sum by (cluster, job) (@cluster_or_job(
+            rate(apiserver_request_total{@writes_to_etcd(),code=~"500|504"}[5m])
+            or 0 * rate(apiserver_request_total{@writes_to_etcd()}[5m])
+          ))
+          /
+          (sum by (cluster, job) (@cluster_or_job(
+            rate(apiserver_request_total{@writes_to_etcd()}[5m])
+            unless on (cluster, job) etcd_requests_total
+          )) > 0)
+
+      - alert: EtcdAPIServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, storage) (@job_as_cluster(
+            etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.8
+          ))
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} is close to its quota ({{ $value | humanizePercentage }}).'
+          description: >-
+            The database of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of the quota that is set in the
+            rules. At 100 % Kubernetes can no longer create or change objects.
+            {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster) ALERTS{cluster=%q,origin=\"apiserver\"})" $labels.cluster | query }}
+            The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+          resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdAPIServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, storage) (@job_as_cluster(
+            etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.95
+          ))
+          or 0 * group by (cluster, storage) (@paging(EtcdAPIServerDatabaseNearQuota))
+          and on (cluster, storage) @job_as_cluster(
+            last_over_time(etcd_apiserver:db_size_bytes[1d])
+          )
+          unless on (cluster, storage) @job_as_cluster(
+            etcd_apiserver:db_size_bytes
+          )
+        for: 5m
+        labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          description: >-
+            {{ if $value -}}
+            The database of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of the quota that is set in the
+            rules. At 100 % Kubernetes can no longer create or change objects. Act now.
+            {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster) ALERTS{cluster=%q,origin=\"apiserver\"})" $labels.cluster | query }}
+            The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The value is the time that is left. Slow growth counts if it reaches the quota within a
+      # day, fast growth within three hours. Two ranges in a row must show it, so that a single
+      # step, such as an installation, is not taken for a trend.
+      # If the file has shrunk, the slow trend is that from before a repair.
+      - alert: EtcdAPIServerDatabaseFillingUp
+        expr: >-
+          max by (cluster, storage) (@job_as_cluster(
+            (
+              (etcd_apiserver:quota_bytes - on (cluster, job) group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[10m]) > 0) < 3 * 3600
+              and etcd_apiserver:db_size_bytes + 3 * 3600 * deriv(etcd_apiserver:db_size_bytes[10m] offset 10m) > on (cluster, job) group_left etcd_apiserver:quota_bytes
+              or
+              (etcd_apiserver:quota_bytes - on (cluster, job) group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[2h]) > 0) < 24 * 3600
+              and etcd_apiserver:db_size_bytes + 24 * 3600 * deriv(etcd_apiserver:db_size_bytes[2h] offset 2h) > on (cluster, job) group_left etcd_apiserver:quota_bytes
+              and etcd_apiserver:db_size_bytes >= 0.9 * max_over_time(etcd_apiserver:db_size_bytes[2h])
+            ) > 0
+            and etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.3
+          ))
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} will be full within a day.'
+          description: >-
+            At its current growth rate, the database of {{ $labels.cluster }} reaches its quota in {{ $value | humanizeDuration }}.
+            {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster) ALERTS{cluster=%q,origin=\"apiserver\"})" $labels.cluster | query }}
+            The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+          resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdAPIServerResourceLarge
+        expr: >-
+          max by (cluster, resource) (@job_as_cluster(
+            etcd_apiserver:resource_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.4
+          ))
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_resource_large, type: disk_usage}
+        annotations:
+          summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
+          description: >-
+            The API server of {{ $labels.cluster }} estimates that {{ $labels.resource }} take {{ $value | humanizePercentage }}
+            of the database quota, without their old revisions.
+          resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The minimum stands for the past, so that a resource counts from its first day.
+      - alert: EtcdAPIServerResourceGrowing
+        expr: >-
+          max by (cluster, resource) (@job_as_cluster(
+            etcd_apiserver:objects - min_over_time(etcd_apiserver:objects[1d]) > 10000
+            and etcd_apiserver:objects > 2 * min_over_time(etcd_apiserver:objects[1d])
+          ))
+        for: 15m
+        labels: {severity: info, origin: apiserver, kind: apiserver_resource_growing, type: disk_usage}
+        annotations:
+          summary: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.cluster }} has more than doubled within a day.'
+          description: >-
+            There are {{ $value | printf "%.0f" }} more {{ $labels.resource }} in {{ $labels.cluster }} than at the lowest point of
+            the last day.
+          resolved: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.cluster }} was growing fast.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdAPIServerRequestsSlow
+        expr: >-
+          max by (cluster) (@job_as_cluster(
+            etcd_apiserver:request_duration_seconds:p99 > 1
+          ))
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_requests_slow, type: high_latency}
+        annotations:
+          summary: 'The API server waits long for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            One in a hundred requests for a single object from the API server of {{ $labels.cluster }} to etcd takes
+            about {{ $value | humanizeDuration }} or longer.
+          resolved: 'The API server waited long for etcd cluster {{ $labels.cluster }}.'
+          command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdAPIServerWritesFailing
+        expr: >-
+          max by (cluster) (@job_as_cluster(
+            etcd_apiserver:write_errors:ratio_rate5m > 0.05
+          ))
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_writes_failing, type: errors}
+        annotations:
+          summary: 'Writes of the API server to etcd cluster {{ $labels.cluster }} are failing ({{ $value | humanizePercentage }}).'
+          description: >-
+            {{ $value | humanizePercentage }} of the writes in {{ $labels.cluster }} fail. Before Kubernetes 1.28, this includes
+            failures of admission webhooks.
+          resolved: 'Writes of the API server to etcd cluster {{ $labels.cluster }} were failing.'
+          command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This also reports a full database if the real quota is smaller than the one that is set.
+      - alert: EtcdAPIServerWritesFailing
+        expr: >-
+          max by (cluster) (@job_as_cluster(
+            etcd_apiserver:write_errors:ratio_rate5m > 0.5
+          ))
+          or 0 * group by (cluster) (@paging(EtcdAPIServerWritesFailing))
+          and on (cluster) @job_as_cluster(
+            last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
+          )
+          unless on (cluster) @job_as_cluster(
+            etcd_apiserver:write_errors:ratio_rate5m
+          )
+        for: 5m
+        labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
+        annotations:
+          summary: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} are failing{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          description: >-
+            {{ if $value -}}
+            {{ $value | humanizePercentage }} of the writes in {{ $labels.cluster }} fail. The database may be full, or etcd
+            unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Most writes of the API server to etcd cluster {{ $labels.cluster }} were failing.'
+          command: kubectl get --raw /readyz/etcd
+          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Without its input, an alert is silent as if all were well. If no API server has been
+      # scraped for an hour, there is no name for the cluster. Without a quota too, this file was
+      # only loaded by a pattern such as *.rules.yml.
+      # The offsets leave a new Prometheus time for its first scrapes.
+      - alert: EtcdAPIServerMetricsMissing
+        expr: >-
+          max by (cluster, missing) (@job_as_cluster(
+            label_replace(etcd_apiserver:scraped unless on (cluster, job) etcd_apiserver:quota_bytes, "missing", "quota", "", "")
+            or label_replace(etcd_apiserver:scraped unless on (cluster, job) etcd_apiserver:db_size_bytes, "missing", "size", "", "")
+            or label_replace(etcd_apiserver:scraped unless on (cluster, job) etcd_apiserver:objects, "missing", "objects", "", "")
+            or label_replace(
+              etcd_apiserver:scraped and etcd_apiserver:scraped offset 3m
+              unless on (cluster, job) etcd_apiserver:request_duration_seconds:p99
+            , "missing", "latency", "", "")
+          ))
+          or label_replace(
+            group by (cluster) (@job_as_cluster(
+              last_over_time(etcd_apiserver:scraped[1h])
+            ))
+            unless on (cluster) @job_as_cluster(
+              etcd_apiserver:scraped
+            )
+            or label_replace(absent_over_time(etcd_apiserver:scraped[1h]), "cluster", "unknown", "", "")
+            and on () etcd_apiserver:configured_quota_bytes offset 3m > 0
+          , "missing", "requests", "", "")
+        for: 10m
+        labels: {severity: warning, origin: apiserver, kind: apiserver_metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Alerts for etcd cluster {{ $labels.cluster }} cannot fire, because their input is missing: {{ $labels.missing }}.'
+          description: >-
+            {{ if eq $labels.missing "quota" }}No quota is set for {{ $labels.cluster }} in the rules
+            {{- else if eq $labels.missing "requests" }}Prometheus has no metrics of requests to the API server
+            {{- else }}The API server of {{ $labels.cluster }} does not report this, or Prometheus drops it{{ end }}.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked an input: {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}

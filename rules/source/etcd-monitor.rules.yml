@@ -1,0 +1,2610 @@
+# Alerts for etcd clusters, based only on the metrics of etcd-monitor.
+#
+#   severity  critical wakes someone up, warning can wait until the morning
+#   origin    exporter
+#   kind      what happened. etcd-native.rules.yml uses the same word for the same
+#             fault
+#   type      the broad category, for routing and reports
+#
+# Conventions:
+#
+# * Scrape labels (instance, job, pod, namespace) are aggregated away. Two exporters
+#   that watch one cluster raise one alert, and the exporter's address is never
+#   mistaken for a member's. rate() and increase() come before the aggregation, or a
+#   counter reset would look like an increase.
+# * The labels `endpoint` and `service` collide with those that the Prometheus Operator
+#   gives to targets. Without honorLabels, ours are renamed to exported_endpoint and
+#   exported_service, so the rules read both.
+# * Values go into annotations, never into labels. A label that changes with the
+#   value creates a new alert at every evaluation, and `for` never elapses.
+# * People paste the annotation `command` into a shell on the machine that `run_on` names.
+#   Its only label is the cluster, in quotes. `resolved` is in the past tense, and has no
+#   figure: Prometheus expands it while the alert fires.
+# * A description ends with the cause and the first step, if the exporter knows them. The
+#   query is the same everywhere: topk picks the exporter that sees most, and the range
+#   bridges a lost scrape. No expression reads the cause, and the rest of a text claims none.
+# * A lost scrape must not restart `for`, or an exporter that often answers late would
+#   never raise an alert. So rules with a `for` fall back to the last value. They look
+#   back less far than `for`, or one bad scrape before a gap would become an alert. A
+#   restart of the exporter leaves a longer gap, which keep_firing_for bridges.
+# * Scrapes may be 5 seconds to 2 minutes apart. A sample counts until the next one, so
+#   a single scrape during an election could outlast a `for` of one minute. Such rules
+#   pause while a sample is a minute old and differs from the one before:
+#     time() - timestamp(X) >= 60 and X unless X == last_over_time(X[5m] offset 2m)
+#   `and X` is for VictoriaMetrics, whose timestamp() also returns series that have ended.
+# * Histograms may be stored as classic buckets, as native histograms, or as both. The
+#   buckets come first, and `or` keeps the other form from counting too.
+# * What cannot be measured has no series, so rules that need it stay silent. Other
+#   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
+#   EtcdMonitorDown.
+# * A page ends when its repair is seen, not when its input disappears. So its expression
+#   ends with `or ALERTS{...}` on itself, for as long as its subject is unseen. If the text
+#   has a figure, that part has the value 0, and the text says that there is no measurement.
+# * Limits come from etcd_monitor_threshold, which the exporter's flags and
+#   configuration set for each cluster. The numbers here are fallbacks; do not edit
+#   them.
+#
+# Requires Prometheus 2.42 or later.
+groups:
+  # One rule per limit: the largest value that any exporter reports for the cluster,
+  # or else the default. The rules therefore also work with an exporter whose
+  # thresholds collector is off, or that is too old to know a limit.
+  - name: etcd-monitor-thresholds
+    rules:
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        labels: {name: max_latency_seconds}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
+        labels: {name: max_db_size_bytes}
+      # A cluster with one member cannot have two members up.
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m]))
+          or clamp_max(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
+        labels: {name: min_available_nodes}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 3
+        labels: {name: max_leader_changes_per_hour}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
+        labels: {name: max_error_ratio}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        labels: {name: min_free_quota_ratio}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+        labels: {name: max_pending_proposals}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
+        labels: {name: db_quota_ratio_warning}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
+        labels: {name: db_quota_ratio_critical}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        labels: {name: wal_fsync_p99_seconds_warning}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
+        labels: {name: wal_fsync_p99_seconds_critical}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
+        labels: {name: backend_commit_p99_seconds}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="watchers"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
+        labels: {name: watchers}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="leases"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
+        labels: {name: leases}
+      # No default: how much memory is too much depends on the machine.
+      - record: etcd_monitor:threshold
+        expr: max by (cluster) (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
+        labels: {name: memory_bytes}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
+        labels: {name: certificate_warning_seconds}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
+        labels: {name: certificate_critical_seconds}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
+        labels: {name: snapshot_max_age_seconds}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+        labels: {name: keys_fall_ratio}
+      - record: etcd_monitor:threshold
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m]))
+          or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+        labels: {name: keys_fall_min}
+
+  # Whether the cluster works. The exporter confirms the quorum with a read; it does
+  # not count targets.
+  - name: etcd-monitor-quorum
+    rules:
+      # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
+      # sees a quorum is right, because a read succeeded. The longer range is for an exporter
+      # or a last member that keeps crashing, and never answers for a whole minute.
+      # keep_firing_for is as long as the failures stay in the windows of the burn rates.
+      - alert: EtcdQuorumLost
+        expr: >-
+          (
+            max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            or max by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+          )
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+          or
+          group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 1m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
+          description: >-
+            No voting member of {{ $labels.cluster }} can serve a linearizable read, so writes fail
+            too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
+            Voting members up:
+            {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
+            needed for a quorum: {{ .Value | humanize }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The exporter has a cluster_up series for every configured cluster, so a
+      # cluster that is entirely gone shows as 0 rather than as missing data.
+      - alert: EtcdClusterUnreachable
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
+          or max by (cluster) (max_over_time(etcd_monitor_cluster_up[5m])) == 0
+          or
+          group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 2m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
+        annotations:
+          summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
+          description: >-
+            etcd-monitor cannot reach any endpoint of
+            {{ $labels.cluster }}. It is unknown whether clients can.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The counterpart for a cluster whose series is gone. After a cluster is
+      # deliberately removed from the configuration, this resolves by itself within
+      # an hour. If an exporter is down, this names it, so that its page can mute this.
+      - alert: EtcdClusterNoLongerObserved
+        expr: >-
+          (
+            group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+            or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
+          )
+          unless on (cluster) etcd_monitor_cluster_up
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
+          description: >-
+            {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
+            configuration, or its exporter is gone. No other alert can fire for this cluster.
+          resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Learners do not count, and clusters of one or two members never tolerate a
+      # failure. min_available_nodes may be higher than the quorum, and higher than the
+      # number of members: an exporter that cannot reach the cluster does not know that
+      # number, and exports the limit as configured. A member that is being defragmented
+      # is away on purpose, and briefly.
+      # Each member that comes back restarts `for`: in a rolling restart, the next one may
+      # be gone before a scrape has seen them all.
+      - alert: EtcdNoFaultTolerance
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
+          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1
+          and on (cluster) (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
+            or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
+            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
+          )
+          unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
+        annotations:
+          summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
+          description: >-
+            Only
+            {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
+            of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
+            {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Every election looks like this for one to three seconds. A member that the
+      # exporter cannot reach is down, not partitioned: it does not have this
+      # series.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+          unless on (cluster, member) (
+            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
+            unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
+            it sees no leader, or follows an outdated one. Clients connected to it cannot write.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This pages beside EtcdQuorumLost, and says that restarting members will not help.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+          and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
+          description: >-
+            Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others form no quorum,
+            so all writes fail. Do not restart members before you know why.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Exporters that disagree, split brain, and two clusters configured as one.
+  - name: etcd-monitor-partition
+    rules:
+      # The strongest evidence of a partition: two exporters in different places
+      # disagree, because one of them is on the side without a quorum.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
+        annotations:
+          summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          description: >-
+            One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
+            locations may be partitioned, and then clients on the wrong side cannot write.
+          resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Two leaders, each confirmed by a read, twice in a row. That excludes a
+      # deposed leader, which still claims to lead for half a second. The metric's
+      # other reason, cluster_id, belongs to the next alert, so that one mistake
+      # pages once.
+      - alert: EtcdSplitBrain
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+          or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        for: 30s
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
+        annotations:
+          summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
+          description: >-
+            Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
+            data diverge with every write.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdClusterIDMismatch
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+          or 0 * group by (cluster) (@paging(EtcdClusterIDMismatch))
+          and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster) etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
+        annotations:
+          summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
+          description: >-
+            {{ if $value -}}
+            The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
+            Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
+            {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Two exporters that call different clusters by the same name, often "default".
+      # Alerts combine all exporters of a cluster name, so they would mix them up. One
+      # exporter alone can have two IDs, while an endpoint of a restored cluster is
+      # silent, so there must be more than any exporter has.
+      - alert: EtcdClusterIDMismatch
+        expr: >-
+          count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
+          > on (cluster) max by (cluster) (
+            count by (cluster, job, instance) (group by (cluster, job, instance, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
+        annotations:
+          summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
+            IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+          resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Restarting the leader, or moving leadership away before a restart, is one change.
+      # The limit is for a rolling restart of three members; each further member of that
+      # hour adds one. increase() extrapolates, by much if a series is short, so this takes
+      # the larger of two counts that are never too high. The first is exact unless the
+      # exporter has restarted.
+      - alert: EtcdLeaderFlapping
+        expr: >-
+          max by (cluster) (
+            last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
+            or label_replace(
+              changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
+            , "across", "restarts", "", "")
+          )
+          > on (cluster) (
+            etcd_monitor:threshold{name="max_leader_changes_per_hour"}
+            + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
+          )
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: exporter, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          description: >-
+            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
+            writes for seconds.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Individual members.
+  - name: etcd-monitor-members
+    rules:
+      # A reboot takes about three minutes. A member does not respond while it is
+      # being defragmented; its own metrics say that it is.
+      #
+      # A member that was already down when the exporter started has no member_up if
+      # it is known only from the member list: behind a NAT, none of the advertised
+      # addresses can be reached. So it counts as down only if another member can be
+      # reached at its own.
+      - alert: EtcdMemberDown
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          or
+          max by (cluster, member) (
+            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
+            unless on (cluster, endpoint)
+            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
+          )
+          and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
+          unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
+            minutes.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The same for a configured endpoint that has not responded since the exporter
+      # started. If members advertise other addresses, it is unknown which member it
+      # is. If all members are up, the endpoint is out of date, or its member never
+      # joined. That matters only if it leaves the cluster with fewer than three.
+      - alert: EtcdMemberDown
+        expr: >-
+          max by (cluster, endpoint) (label_replace(
+            etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
+            or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
+          unless on (cluster, endpoint)
+          label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          and on (cluster) (
+            last_over_time(etcd_monitor_member_configured[3m])
+            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+            or on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+          )
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
+        annotations:
+          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
+          description: >-
+            {{ $labels.endpoint }} has not responded since etcd-monitor was
+            started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
+            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
+            which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
+            configuration is out of date.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member that keeps restarting is up again before EtcdMemberDown fires. A rolling
+      # restart restarts each member once. Only a restart resets a process's CPU time.
+      - alert: EtcdMemberRestarting
+        expr: max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+        labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member counts towards the quorum size as soon as it is added. Starting it
+      # should take less than ten minutes.
+      - alert: EtcdMemberUnstarted
+        expr: max by (cluster) (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
+          description: >-
+            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
+            If they are voting members, they raise the quorum size.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdLearnerStuck
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
+            it is promoted, it adds no fault tolerance.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for a day, to leave time for an upgrade.
+      - alert: EtcdVersionSkew
+        expr: >-
+          count by (cluster) (
+            group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
+          ) > 1
+        for: 24h
+        labels: {severity: info, origin: exporter, kind: version_skew, type: version}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          description: >-
+            {{ $labels.cluster }} runs these versions (number of
+            members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
+            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdDowngradeOpen
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
+        for: 24h
+        labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
+        annotations:
+          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
+          description: >-
+            A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
+            upgrade takes effect, and new members can join only with the older version.
+          resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Informational: membership changes should never go unnoticed.
+      - alert: EtcdMembershipChanged
+        expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
+        labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
+        annotations:
+          summary: 'The membership of etcd cluster {{ $labels.cluster }} has changed.'
+          description: >-
+            Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
+          resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Revisions are compared within one scrape of one exporter, or the time
+      # between two scrapes would look like lag. A busy cluster writes thousands of
+      # revisions in a moment, so the lag must amount to half a minute of writes.
+      - alert: EtcdRevisionLag
+        expr: >-
+          max by (cluster, member) (
+            max without (member) (last_over_time(etcd_monitor_member_revision[3m]))
+            - ignoring (member) group_right () last_over_time(etcd_monitor_member_revision[3m])
+          )
+          > on (cluster) group_left ()
+          clamp_min(30 * max by (cluster) (deriv(etcd_monitor_member_revision[5m])), 1000)
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: revision_lag, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
+            Serializable reads from it return stale data, and it cannot take over if another member fails.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # etcd's own alarms, and members whose data differ.
+  - name: etcd-monitor-alarms
+    rules:
+      # Every member reports all alarms in its status, so this works without a
+      # quorum and after restarts. It also covers alarms that future versions of
+      # etcd may add.
+      - alert: EtcdAlarmActive
+        expr: >-
+          max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
+          or
+          min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+          and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
+          or
+          group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_member_alarm_active
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
+        annotations:
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          description: >-
+            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
+            of {{ $labels.cluster }}.
+            {{- if eq $labels.alarm "NOSPACE" }} The database is full
+            {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }}:
+            its size is {{ .Value | humanize1024 }}B
+            {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }},
+            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Requires --collector.hash. Hashes are compared at the same revision on all
+      # members, and only rarely, so the alert is kept for a while.
+      - alert: EtcdDataInconsistent
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
+          or
+          group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
+          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        keep_firing_for: 30m
+        labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
+        annotations:
+          summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
+          description: >-
+            At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
+            a client reads depends on the member it is connected to.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
+          command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # A revision never goes back. The exporter confirms that it did, and reports it for an hour.
+  - name: etcd-monitor-revision
+    rules:
+      - record: etcd_monitor:revision_mark
+        expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
+
+      # An exporter without stored history that restarts together with etcd has lost its
+      # mark, but Prometheus has not. The offset is longer than a scrape interval, so
+      # that of two exporters the one that was scraped earlier does not look like a fall.
+      # The mark is also lowered if it came from a member with other data.
+      - record: etcd_monitor:revision_fell
+        expr: >-
+          group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
+          unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
+
+      - alert: EtcdRevisionWentBack
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
+          or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
+          or group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
+        annotations:
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          description: >-
+            Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
+            backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdMemberDataDiffers
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_data_differs) == 1
+          or group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+          and on (cluster, member) etcd_monitor:member_unseen
+          unless on (cluster, member) etcd_monitor_member_data_differs
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
+          description: >-
+            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
+            it has caught up with them. What a client reads depends on the member it is connected to.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
+  # reports a fall for 15 minutes. The range makes that an hour, also if it restarts.
+  # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+  - name: etcd-monitor-keys
+    rules:
+      - alert: EtcdKeysFell
+        expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
+        labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
+            snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Database sizes without scrape labels: forecasts need history that survives a new
+  # exporter instance.
+  - name: etcd-monitor-database
+    rules:
+      - record: etcd_monitor:db_size_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]))
+      - record: etcd_monitor:db_in_use_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[3m]))
+      - record: etcd_monitor:db_quota_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+      - record: etcd_monitor:revision
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_revision[3m]))
+      - record: etcd_monitor:compact_revision
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
+
+      # etcd raises NOSPACE by the size of the whole file, not by the part in use.
+      # Without a quota the exporter reports +Inf, and the ratio is 0.
+      #
+      # Alertmanager drops the resolution of a muted alert. So this one stays until
+      # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"}
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          and on (cluster, member)
+          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
+          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
+            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # While no exporter monitors the cluster, the last value is carried over. That costs
+      # much less than a range of a day.
+      - record: etcd_monitor:db_quota_ratio
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
+
+      # It is too late to begin with this once the database is full.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          unless on (cluster) (
+            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+            unless on (cluster) @paging(EtcdDatabaseNearQuota)
+          )
+          or 0 * group by (cluster, member) (@paging(EtcdDatabaseNearQuota))
+          and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
+          unless on (cluster, member)
+          etcd_monitor:db_quota_ratio <= on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+        for: 5m
+        labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+          description: >-
+            {{ if $value -}}
+            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
+            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
+            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A limit in bytes, independent of the quota.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_size_bytes
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: database_too_large, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
+            configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
+            defragmentations take.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # From the last census that a backup job has pushed, while that is younger than two
+      # days: one resource alone takes half of the space that may be used before
+      # EtcdDatabaseNearQuota.
+      - alert: EtcdDatabaseResourceLarge
+        expr: >-
+          max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
+          / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes)
+          > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2)
+          and on (cluster)
+          time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
+        labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
+        annotations:
+          summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
+          description: >-
+            In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
+            {{ $value | humanizePercentage }} of the database quota.
+          resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
+          command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The file, and the part of it in use, as fractions of the quota.
+      - record: etcd_monitor:db_file_ratio
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
+          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+      - record: etcd_monitor:db_data_ratio
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
+          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+
+      # The growth within seven minutes (420 seconds; the range adds one evaluation). That
+      # covers an import of five minutes, even with two minutes between scrapes.
+      - record: etcd_monitor:db_file_burst_ratio
+        expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
+      - record: etcd_monitor:db_data_burst_ratio
+        expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
+
+      # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
+      # was just filled, it needs three hours of history, 30 % of the quota in use, and the
+      # same trend over two and six hours.
+      # If the file is smaller than the data was, the trend is that from before a repair.
+      - record: etcd_monitor:db_overflow_ratio
+        expr: >-
+          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1
+          and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m])
+          and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+          and etcd_monitor:db_data_ratio > 0.3
+          unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          or 0 * etcd_monitor:db_data_ratio
+
+      # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
+      # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
+      # significant compared with the free quota.
+      # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
+      # 2. The file is full in two hours, and has grown for long, possibly in steps.
+      # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
+      #    ahead, because the time between two hourly compactions looks the same.
+      - record: etcd_monitor:db_fast_fill_seconds
+        expr: >-
+          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+          - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+          or
+          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+          - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+          or
+          420 * (1 - etcd_monitor:db_data_ratio)
+          / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+          and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+          - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+
+      # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
+      # * It begins with fast growth, or with half an hour of slow growth, unless the database is
+      #   full already. Slow growth does not count if one burst explains it, or after any large
+      #   burst below half the quota.
+      # * It continues while any of the estimates in the first part has a value, so through the
+      #   pause between two steps, and while the file is full. It ends if the file shrinks.
+      - record: etcd_monitor:db_filling_seconds
+        expr: >-
+          (
+            0 * (etcd_monitor:db_file_ratio >= 1)
+            or etcd_monitor:db_fast_fill_seconds
+            or 3900 * (1 - etcd_monitor:db_file_ratio)
+            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
+          )
+          and (
+            (
+              etcd_monitor:db_fast_fill_seconds
+              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+            )
+            unless etcd_monitor:db_file_ratio > 0.98
+            or
+            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+          )
+
+      - alert: EtcdDatabaseFillingUp
+        expr: round(etcd_monitor:db_filling_seconds, 60)
+        labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          description: >-
+            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
+            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The minimum applies to the space that a defragmentation would free, not to
+      # the space in use: a large, nearly empty file is exactly the case that
+      # matters.
+      - alert: EtcdDatabaseFragmented
+        expr: >-
+          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
+          and on (cluster, member)
+          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+        for: 30m
+        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
+          description: >-
+            Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
+            counts towards the quota until then.
+          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for clusters that have been compacted before. Some are never compacted
+      # on purpose; for those, the alerts on the size are enough.
+      - alert: EtcdCompactionStalled
+        expr: >-
+          etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
+          and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
+          and on (cluster) etcd_monitor:compact_revision > 0
+        for: 30m
+        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
+          description: >-
+            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
+            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Certificates that endpoints present, and the exporter's own. The limits leave
+  # time first for automatic renewal, then for a person to step in.
+  - name: etcd-monitor-certificates
+    rules:
+      - alert: EtcdCertificateExpiring
+        expr: >-
+          min by (cluster, endpoint, file, subject) (label_replace(
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
+        annotations:
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          description: >-
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
+            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
+            It should have been renewed by now.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdCertificateExpiring
+        expr: >-
+          min by (cluster, endpoint, file, subject) (label_replace(
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          or 0 * group by (cluster, endpoint, file, subject) (
+            @paging(EtcdCertificateExpiring)
+            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[3m])
+            or @paging(EtcdCertificateExpiring)
+            and on (cluster, endpoint)
+            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          )
+          unless on (cluster, endpoint, file) (
+            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+          )
+        for: 10m
+        labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
+        annotations:
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
+          description: >-
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
+            {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
+            TLS connections fail with an expired certificate.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Only if the configuration says where the backups are. If two exporters disagree,
+  # the one that sees a newer backup is right: the other may look into a different
+  # directory.
+  - name: etcd-monitor-backups
+    rules:
+      - alert: EtcdSnapshotTooOld
+        expr: >-
+          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
+        annotations:
+          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
+          description: >-
+            The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
+            configuration allows. Whatever takes them has stopped, or fails.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An hour leaves time for the first backup of a new cluster. A location that
+      # cannot be read counts as empty.
+      - alert: EtcdSnapshotNeverTaken
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
+          or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
+        annotations:
+          summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Not every backup has to be tested, but one in seven. Without any backup
+      # since the last test, the two alerts above fire instead.
+      - alert: EtcdSnapshotUnproven
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
+          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
+          or
+          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
+          or
+          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+          > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          and on (cluster)
+          max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+          > on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
+        annotations:
+          summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
+          description: >-
+            There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
+          resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Latency and availability as measured by the exporter's probes: about one read of
+  # each kind per second and member, plus writes if they are enabled. Probes run
+  # even when clients are idle, so there is always data.
+  - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
+    rules:
+      # The histogram bucket that represents max_latency_seconds: the smallest bound
+      # that is not below it. Prometheus 2 writes whole numbers as 1, Prometheus 3
+      # as 1.0.
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+        labels: {le: "0.025"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
+        labels: {le: "0.05"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
+        labels: {le: "0.1"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+        labels: {le: "0.25"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
+        labels: {le: "0.5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        labels: {le: "1"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        labels: {le: "1.0"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "2.5"}
+
+  - name: etcd-monitor-probes
+    rules:
+      # From classic buckets, or from native histograms if Prometheus stores only
+      # those.
+      - record: etcd_monitor:probe_latency_seconds:p99
+        expr: >-
+          histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m])))
+          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+      - record: etcd_monitor:probes_answered:rate5m
+        expr: >-
+          sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
+          or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+      # The share of a native histogram below a bound needs a literal number, so each
+      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
+      # it would spoil the sums of the next six hours.
+      - record: etcd_monitor:probes_slow:rate5m
+        expr: >-
+          etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
+            sum by (cluster, member, op) (
+              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              and on (cluster, le) etcd_monitor:latency_bound
+            )
+            or ((
+              @probes_within(0.025)
+              or @probes_within(0.05)
+              or @probes_within(0.1)
+              or @probes_within(0.25)
+              or @probes_within(0.5)
+              or @probes_within(1)
+              or @probes_within(2.5)
+            ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+            or etcd_monitor:probes_answered:rate5m == 0
+          )
+      # Missing permissions or a wrong CA are problems of our configuration, not
+      # failures of etcd.
+      - record: etcd_monitor:probes_failed:rate5m
+        expr: >-
+          sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
+            reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
+          }[5m]))
+          or etcd_monitor:probes_answered:rate5m * 0
+      - record: etcd_monitor:probes:rate5m
+        expr: >-
+          (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
+          + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+      # The failures of a member that was down do not count while a majority was up. In a
+      # rolling restart every member has some, although clients could always use the others.
+      # The ranges cover that of the rate, and the scrape before it.
+      - record: etcd_monitor:probes_bad:rate5m
+        expr: >-
+          (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
+          + on (cluster, member, op) (
+            etcd_monitor:probes_failed:rate5m
+            unless on (cluster, member) (
+              min_over_time(etcd_monitor_member_up[8m]) == 0
+              and on (cluster) min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+            )
+            or etcd_monitor:probes_failed:rate5m * 0
+          )
+
+      # The share of probes that were slow or failed, for the median member: clients
+      # can switch to another member. One slow or dead member has its own alerts;
+      # once half of them are affected, the service is.
+      - record: etcd_monitor:probes_bad:ratio5m
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
+      - record: etcd_monitor:probes_bad:ratio30m
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
+      - record: etcd_monitor:probes_bad:ratio1h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
+
+      # Per member, to tell one slow member from a slow cluster. A 99th percentile
+      # of ten samples means nothing, so this needs 30 samples in five minutes.
+      # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
+      # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
+      - alert: EtcdProbeLatencyHigh
+        expr: >-
+          etcd_monitor:probe_latency_seconds:p99
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
+          unless on (cluster, member, op) (
+            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+          )
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          description: >-
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }}
+            is
+            {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
+            the limit is {{ .Value | humanizeDuration }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
+      # the allowed failure rate, the error budget is gone in two days; at 6 times,
+      # in five. The short window ends the alert soon after the problem does.
+      #
+      # The page begins only with enough probes and history, and not during an outage whose
+      # page already says that requests fail. None of that ends it.
+      - alert: EtcdLatencySLOBurn
+        expr: >-
+          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
+          and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+          and on (cluster, op) (
+            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or @paging(EtcdLatencySLOBurn)
+          )
+          or 0 * group by (cluster, op) (@paging(EtcdLatencySLOBurn))
+          and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
+          unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+        for: 2m
+        labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
+          description: >-
+            {{ if $value -}}
+            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
+            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdLatencySLOBurn
+        expr: >-
+          etcd_monitor:probes_bad:ratio6h > 6 * 0.001
+          and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
+          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
+          unless on (cluster, op) (
+            etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
+        annotations:
+          summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
+          description: >-
+            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
+            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # The following groups use the digest: the members' own metrics, as passed on by
+  # the exporter. With --no-collector.digest these rules stay silent;
+  # etcd-native.rules.yml has the same alerts for members that Prometheus scrapes
+  # directly.
+  - name: etcd-monitor-disk
+    rules:
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
+      # interval, 0.5 s half the election timeout. An idle member has too few
+      # samples for a percentile. Only histogram_count() could count those of a native
+      # histogram, and vmalert does not start with that function. Proposals stand in
+      # for them, as they are what causes syncs and commits.
+      - record: etcd_monitor:wal_fsync_seconds:p99
+        expr: >-
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
+      - record: etcd_monitor:backend_commit_seconds:p99
+        expr: >-
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
+
+      # The lower bound of the bucket that holds the percentile. etcd's buckets double from 1 ms,
+      # and interpolation would turn syncs of 65 ms into 127 ms.
+      - record: etcd_monitor:wal_fsync_seconds:p99_floor
+        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+      - record: etcd_monitor:backend_commit_seconds:p99_floor
+        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+
+      # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
+      - alert: EtcdWALFsyncSlow
+        expr: >-
+          etcd_monitor:wal_fsync_seconds:p99_floor
+          >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This waits for five minutes, unless the whole cluster suffers: then it names the cause
+      # before EtcdLatencySLOBurn pages. It does not begin for the syncs of a defragmentation.
+      # It stays if the disk gets so slow that too few syncs end for a percentile.
+      - alert: EtcdWALFsyncSlow
+        expr: >-
+          etcd_monitor:wal_fsync_seconds:p99_floor
+          >= @critical_fsync_limit()
+          and on (cluster, member) (
+            (
+              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
+              >= @critical_fsync_limit()
+              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
+              >= @critical_fsync_limit()
+              or etcd_monitor:wal_fsync_seconds:p99_floor and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+            )
+            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+            or @paging(EtcdWALFsyncSlow)
+          )
+          or 0 * group by (cluster, member) (@paging(EtcdWALFsyncSlow))
+          and on (cluster, member) (
+            last_over_time(etcd_monitor:member_unseen[5m])
+            or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+          )
+          unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99_floor
+          < @critical_fsync_limit()
+        for: 1m
+        labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          description: >-
+            {{ if $value -}}
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
+            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
+      # takes the first sample for a change, so causes that never occurred must be left out.
+      - alert: EtcdMemberStalling
+        expr: >-
+          max by (cluster, member) (sum without (cause) (
+            last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
+            or label_replace(
+              changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+              and max_over_time(etcd_monitor_member_stalls_total[1h]) > 0
+            , "across", "restarts", "", "")
+          )) >= 3
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
+            the last hour. Each stall can expire leases and cause an election.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A defragmentation counts as one long commit.
+      - alert: EtcdBackendCommitSlow
+        expr: >-
+          etcd_monitor:backend_commit_seconds:p99_floor
+          >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
+        annotations:
+          summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Members probe their peers even without traffic. Half of the samples include setting up a
+      # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
+      # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
+      # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
+      # hour disappears from the member's moving average (each probe weighs an eighth, one every
+      # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+      # alerts that it mutes have passed.
+      - alert: EtcdPeerRoundTripSlow
+        expr: >-
+          0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) >= 0.15
+        for: 6m
+        keep_firing_for: 6m
+        labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
+        annotations:
+          summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
+          description: >-
+            Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
+            {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by
+            default and must not be shorter than a round trip.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Expected, and never sent to anyone: Alertmanager uses it to mute other
+      # alerts for the same member.
+      - alert: EtcdDefragRunning
+        expr: max by (cluster, member) (etcd_monitor_member_defrag_inflight) == 1
+        labels: {severity: none, origin: exporter, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} does not respond until its defragmentation is finished.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-monitor-raft
+    rules:
+      # The minimum within the window: a spike does not count, and a missed scrape
+      # does not restart `for`.
+      - alert: EtcdProposalsPending
+        expr: >-
+          max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
+        for: 2m
+        labels: {severity: warning, origin: exporter, kind: proposals_pending, type: proposal_queue}
+        annotations:
+          summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
+            for minutes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
+      # stays silent for as long as they are still within the window.
+      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      - alert: EtcdProposalsFailing
+        expr: >-
+          max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
+          and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
+          unless on (cluster) changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
+        annotations:
+          summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
+          description: >-
+            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
+            minutes, although the cluster has a quorum.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Both values come from one response of one process, so they are consistent.
+      # At a backlog of 5000, etcd itself rejects proposals.
+      - alert: EtcdApplyLag
+        expr: >-
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
+          ) > 1000
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: apply_lag, type: proposal_queue}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
+            that it has not applied. At 5000 etcd rejects further proposals.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # etcd counts an apply as slow if it takes more than 100 ms.
+      - alert: EtcdSlowApplies
+        expr: max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
+          description: >-
+            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
+            than 100ms to apply. The member's log shows them.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Requests of real clients: unary calls of etcd's own services. Streams are left
+  # out, because a watch or lease stream that a client closes ends with an error
+  # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
+  # etcd's failures.
+  - name: etcd-monitor-requests
+    rules:
+      - record: etcd_monitor:grpc_requests:rate5m
+        expr: >-
+          sum by (cluster) (max by (cluster, member, service, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+            }[5m])
+            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+            }[5m]), "service", "$1", "exported_service", "(.+)")
+          ))
+      - record: etcd_monitor:grpc_errors:rate5m
+        expr: >-
+          sum by (cluster) (max by (cluster, member, service, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
+            }[5m])
+            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
+            }[5m]), "service", "$1", "exported_service", "(.+)")
+          ))
+          or etcd_monitor:grpc_requests:rate5m * 0
+      - record: etcd_monitor:grpc_errors:ratio5m
+        expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
+      - record: etcd_monitor:grpc_errors:ratio30m
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
+      - record: etcd_monitor:grpc_errors:ratio1h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
+      - record: etcd_monitor:grpc_errors:ratio2h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
+      - record: etcd_monitor:grpc_errors:ratio6h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
+      - record: etcd_monitor:grpc_errors:ratio1d
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
+
+      # With hardly any traffic the ratio is noise, so this needs more than one
+      # request per second. It begins and ends like EtcdLatencySLOBurn.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: >-
+          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
+          and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+          and on (cluster) (
+            etcd_monitor:grpc_requests:rate5m > 1
+            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or @paging(EtcdGRPCErrorBudgetBurn)
+          )
+          or 0 * group by (cluster) (@paging(EtcdGRPCErrorBudgetBurn))
+          and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+          unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+        for: 2m
+        labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
+          description: >-
+            {{ if $value -}}
+            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
+            objective allows 0.1 %
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The configured limit, independent of the objective.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: >-
+          etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
+          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
+          description: >-
+            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
+            the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdGRPCErrorsSlowBurn
+        expr: >-
+          (
+            etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
+            and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
+            or
+            etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
+            and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
+          )
+          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
+          unless on (cluster) (
+            etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          description: >-
+            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
+            objective allows 0.1 %.
+          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Resources that a member uses, and clients that use up too many.
+  - name: etcd-monitor-resources
+    rules:
+      - record: etcd_monitor:watchers
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
+
+      - alert: EtcdFileDescriptorsNearLimit
+        expr: >-
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
+          ) > 0.8
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: file_descriptors_near_limit, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
+            descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent unless --threshold.memory-bytes is set.
+      - alert: EtcdMemoryHigh
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} uses too much memory.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
+            configured limit. This includes the database, which is memory-mapped.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for builds of etcd that do not report how many CPUs they may use.
+      - alert: EtcdCPUHigh
+        expr: >-
+          max by (cluster, member) (
+            rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
+          ) > 0.9
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
+            to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdSlowWatchers
+        expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
+        annotations:
+          summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          description: >-
+            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
+            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
+            memory.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Both many and twice as many as a day ago: a cluster that is simply large is
+      # not a leak.
+      # After a rolling restart, the same watchers are on fewer members, so their total must
+      # have grown too.
+      - alert: EtcdWatcherExplosion
+        expr: >-
+          etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
+          and on (cluster, member)
+          etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d)
+          unless on (cluster)
+          sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
+            as a day ago. Either a client leaks watchers, or there are many new clients.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Leases granted minus leases revoked since the member started; an expired
+      # lease counts as revoked. Leases from before the start are missing, so the
+      # member that has been up longest is the most accurate.
+      - alert: EtcdLeaseExplosion
+        expr: >-
+          max by (cluster) (
+            last_over_time(etcd_monitor_member_leases_granted_total[3m])
+            - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+          )
+          > on (cluster) etcd_monitor:threshold{name="leases"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
+          description: >-
+            {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
+            every one of them, and a new leader has to take them all over.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
+  # honor_labels. Their label `type` names the benchmark. It is renamed to
+  # `benchmark` here, because `type` is the category of an alert.
+  - name: etcd-monitor-benchmark
+    rules:
+      # A result expires after twice the expected interval between runs, or after a
+      # day if no interval is known.
+      - record: etcd_monitor:benchmark_age_limit_seconds
+        expr: >-
+          2 * (max by (cluster, benchmark) (
+            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
+          ) > 0)
+      - record: etcd_monitor:benchmark_age_seconds
+        expr: >-
+          time() - max by (cluster, benchmark) (
+            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
+          )
+
+      # Uses the last successful run, as long as it has not expired. After a failed
+      # run, the Pushgateway still has the figures of the run before, and
+      # last_run_success is 0.
+      - alert: EtcdBenchmarkSLOViolated
+        expr: >-
+          max by (cluster, benchmark, slo) (
+            label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
+          ) == 0
+          and on (cluster, benchmark) (
+            max by (cluster, benchmark) (
+              label_replace(etcd_monitor_benchmark_last_run_success, "benchmark", "$1", "type", "(.*)")
+            ) == 1
+          )
+          and on (cluster, benchmark) (
+            etcd_monitor:benchmark_age_seconds
+            < on (cluster, benchmark) (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
+          )
+        labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          description: >-
+            The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
+            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
+            the target is {{ .Value | humanize }}{{ end }}.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for benchmarks that run at a known interval. This compares two clocks, which
+      # matters only for runs minutes apart.
+      - alert: EtcdBenchmarkStale
+        expr: etcd_monitor:benchmark_age_seconds > on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
+          description: >-
+            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
+            more than twice its interval. A drop in performance would go unnoticed.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
+          command: kubectl get cronjobs,jobs -A | grep benchmark
+          run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # From the Pushgateway's own metrics: it records when it last rejected a push.
+      - alert: EtcdBenchmarkPushFailing
+        expr: >-
+          max by (cluster, benchmark) (
+            label_replace(
+              push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
+              "benchmark", "$1", "type", "(.*)"
+            )
+          )
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
+        annotations:
+          summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
+            {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
+          resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+          run_on: the host of the Pushgateway
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Whether monitoring itself works.
+  - name: etcd-monitor-itself
+    rules:
+      # The clusters that each exporter monitors. While an exporter is down, its entries
+      # are carried over from the previous evaluation, however long that lasts.
+      - record: etcd_monitor:exporter_cluster
+        expr: >-
+          group by (cluster, job, instance) (etcd_monitor_cluster_up)
+          or etcd_monitor:exporter_cluster and on (job, instance) up == 0
+
+      # The same for exporters that do not respond. The second part is for exporters that
+      # are gone from service discovery, if none is left. Exporters in two sites may have
+      # the same job and instance, so a failed scrape alone does not say whose it was.
+      - record: etcd_monitor:exporter_lost
+        expr: >-
+          group by (cluster, job, instance) (
+            etcd_monitor:exporter_cluster and on (job, instance) up == 0
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
+            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+          )
+
+      # Clusters that are not monitored because their exporters are down or gone. If other
+      # exporters are left, the one that is gone may have been removed on purpose, so it
+      # counts only for the hour in which EtcdClusterNoLongerObserved asks about that.
+      - record: etcd_monitor:unobserved
+        expr: >-
+          group by (cluster) (
+            etcd_monitor:exporter_lost
+            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+          )
+          unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+
+      # The exporters that were the last to monitor a cluster, and when they were last a target.
+      # One that is gone from service discovery may have died with its cluster, so it counts for
+      # a day. That does not apply if a new exporter of its job has taken over one of its clusters,
+      # under any name. That is how a change of the configuration looks in Kubernetes. If
+      # exporters in several sites have the same job and instance, that name is back only once
+      # all of them are.
+      - record: etcd_monitor:exporter_missed
+        expr: >-
+          (
+            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+            unless on (job, instance) (
+              etcd_monitor_build_info unless on (job, instance) (
+                group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+                unless group by (job, instance) (etcd_monitor_build_info)
+              )
+              or last_over_time(etcd_monitor:exporter_cluster[10m])
+              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
+                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+              )
+            )
+          )
+          unless on (cluster) etcd_monitor_cluster_up
+
+      # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
+      # An exporter that never had a login does not count while members answer, or its pages would never end.
+      # Nor does one lost scrape, which would restart keep_firing_for.
+      - record: etcd_monitor:cluster_unseen
+        expr: >-
+          group by (cluster) (
+            etcd_monitor:unobserved
+            or etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
+            or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
+              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              or @paging(EtcdMonitorScrapeErrors)
+            )
+          )
+          unless on (cluster) etcd_monitor_cluster_has_quorum == 1
+
+      # Members that are down, cut off or unreadable, and those of such clusters that a page names.
+      - record: etcd_monitor:member_unseen
+        expr: >-
+          group by (cluster, member) (
+            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1
+            or etcd_monitor_member_partition_suspected == 1
+            or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
+            and on (cluster) etcd_monitor:cluster_unseen
+          )
+
+      # Exporters whose clusters have kept labels that the target lacks, once for each set of
+      # them. Alerts about an exporter take their labels from here, to reach the same people.
+      - record: etcd_monitor:exporter_audience
+        expr: >-
+          group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+          and on (job, instance) (
+            group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+            unless group by (job, instance) (last_over_time(etcd_monitor_build_info[3m]))
+          )
+
+      # One alert for each cluster of each exporter that does not respond. It fires with
+      # the first failed scrape, stays for a while after the last, and is never sent to
+      # anyone. It only mutes warnings about members that are scraped through the exporter,
+      # since those look down too.
+      - alert: EtcdMonitorDown
+        expr: >-
+          etcd_monitor:exporter_lost
+        keep_firing_for: 5m
+        labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'An etcd-monitor of etcd cluster {{ $labels.cluster }} does not respond.'
+          description: >-
+            Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.cluster }}. Alerts about members that are
+            scraped through it are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # Exporters that are down while others still monitor each of their clusters,
+      # for example when one of three control-plane nodes is down. No fault can go
+      # unnoticed, so nobody needs to be paged.
+      - record: etcd_monitor:exporter_replaced
+        expr: >-
+          group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+          unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+
+      # One alert for each exporter, however many clusters it has. The second part is for one
+      # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
+      # exporter has paged for what it finds when it is back. The alert has no cluster: in its
+      # queries, that matcher marks where a site's kept labels are added. While no exporter is left
+      # at all, the page does not end.
+      - alert: EtcdMonitorDown
+        expr: >-
+          group by (job, instance) (etcd_monitor:exporter_missed)
+          or on (job, instance) group by (job, instance) (
+            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            unless on (job, instance) etcd_monitor:exporter_cluster
+          )
+          or group by (job, instance) (@paging(EtcdMonitorDown))
+          and on () absent(etcd_monitor_build_info)
+          or on () absent(etcd_monitor_build_info)
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          description: >-
+            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
+            this exporter monitors could fail without an
+            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Not monitored now:
+            {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
+            and others, {{ len . }} in total{{ end }}{{ end }}.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorDown
+        expr: etcd_monitor:exporter_replaced
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} is down, but others still monitor its clusters.'
+          description: >-
+            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
+            monitored by another etcd-monitor.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
+      # a healthy cluster hides that another has failed, and no rule can undo that.
+      - alert: EtcdMonitorLabelsReplaced
+        expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
+        annotations:
+          summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
+            the target. If it monitors several clusters, one that works hides the failure of another.
+          resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The old configuration stays in use until a restart, which then fails.
+      - alert: EtcdMonitorConfigRejected
+        expr: >-
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0
+          or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
+          description: >-
+            The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
+            until etcd-monitor is restarted, which then fails.
+          resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
+          command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorScrapeErrors
+        expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
+        annotations:
+          summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
+            fire.
+          resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Without this, an exporter that is not allowed to log in would say nothing
+      # about the quorum. A cluster that does not respond at all has its own alert.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1
+          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: quorum_unknown, type: monitoring}
+        annotations:
+          summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
+          description: >-
+            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
+            the cluster loses its quorum, EtcdQuorumLost will not fire.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # If the quorum could be confirmed before, this is no mistake of the installation. An
+      # outage may be the reason, and nothing else would page for one.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+          and on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          or group by (cluster) (@paging(EtcdMonitorScrapeErrors))
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
+        annotations:
+          summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          description: >-
+            etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
+            minutes. Clients may be unable to write, and EtcdQuorumLost would not fire.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Half of the alerts depend on the members' own metrics. Those of a member
+      # that is down do not matter. Behind a load balancer a different member may
+      # respond, which is not an error.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1
+          unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          description: >-
+            The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
+            memory and file descriptors cannot fire.
+          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdMonitorScrapeSlow
+        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        for: 15m
+        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
+        annotations:
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          description: >-
+            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
+            alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
+      # Alertmanager or the connection between them is broken.
+      - alert: EtcdMonitorWatchdog
+        expr: vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
+            no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+  # What the exporter does besides monitoring.
+  - name: etcd-monitor-duties
+    rules:
+      # History that outlives the exporter. The series are there only where it is
+      # written to a database.
+      - alert: EtcdMonitorStorageFailing
+        expr: >-
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
+          or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
+          description: >-
+            For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+            database has failed. History waits in memory; when that is full, the oldest is lost.
+          resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
+          command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorStorageDropping
+        expr: >-
+          0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0
+          or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+        labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
+          description: >-
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
+            the last 15 minutes: its database takes them too slowly, or not at all.
+          resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
+          command: journalctl -u etcd-monitor | grep history | tail -3
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # 512 MiB last for a day or more, even with a hundred clusters.
+      - alert: EtcdMonitorStorageNearlyFull
+        expr: >-
+          0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912
+          or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
+        annotations:
+          summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
+          description: >-
+            {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free
+            where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
+            its history. Once the disk is full, no more history is stored.
+          resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+          command: df -h /var/lib/etcd-monitor
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # A remediation policy whose conditions hold, and against which nothing speaks.
+      # The series are there only if remediation is on.
+      - alert: EtcdRemedyProposed
+        expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
+        annotations:
+          summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
+            the steps, and the command that carries them out.
+          resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The policy tries again after a pause, but not for ever.
+      - alert: EtcdRemedyFailed
+        expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
+        keep_firing_for: 5m
+        labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
+        annotations:
+          summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
+            shows why.
+          resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The exporter has waited for 15 minutes already.
+      - alert: EtcdLockLeftBehind
+        expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
+        annotations:
+          summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+          description: >-
+            No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
+            lock, and the command that releases it if that process has crashed.
+          resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
+          command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Without its input, an alert is silent as if all were well.
+  - name: etcd-monitor-input
+    rules:
+      # Filters drop whole families, so one metric stands for each collector that always has
+      # some. A collector that is off does not report its success. Clusters that the
+      # exporter has only just begun to monitor, or cannot read, are left out.
+      - record: etcd_monitor:metrics_missing
+        expr: >-
+          group by (cluster, job, instance, missing) (
+            @missing(etcd_monitor_scrape_collector_success, etcd_monitor_cluster_up, etcd_monitor_scrape_collector_success)
+            or @collected_but_missing(quorum, etcd_monitor_cluster_up)
+            or @collected_but_missing(leader, etcd_monitor_cluster_leader_changes_total)
+            or @collected_but_missing(members, etcd_monitor_member_up)
+            or @collected_but_missing(alarms, etcd_monitor_member_alarm_active)
+            or @collected_but_missing(database, etcd_monitor_member_db_size_bytes)
+            or @collected_but_missing(raft, etcd_monitor_member_revision)
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
+              unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="probes"} == 1
+              unless on (cluster, job, instance) (
+                etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_probe_duration_seconds
+                or etcd_monitor_probe_errors_total > 0 unless on (cluster, job, instance) etcd_monitor_probes_answered_total
+              )
+            , "missing", "etcd_monitor_probe_duration_seconds_bucket", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="digest"} == 1
+              unless on (cluster, job, instance) (
+                etcd_monitor_member_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_member_wal_fsync_duration_seconds
+                or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
+              )
+            , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
+          )
+          and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
+          unless on (cluster, job, instance) (
+            etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+            or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
+            or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+
+      # The range bridges failed scrapes.
+      - alert: EtcdMetricsMissing
+        expr: >-
+          group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+          description: >-
+            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
+            probably drops it, with the rest of its family.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the name of its job suggests that such a target is an exporter. EtcdMonitorDown
+      # reports those that were up before, and that there is none at all.
+      - alert: EtcdMonitorNeverUp
+        expr: >-
+          max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+          and on () etcd_monitor_build_info
+          unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          description: >-
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
+            known. Clusters that only this exporter monitors could fail without an alert.
+          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+  # Causes without an alert, and what keeps the consequences of a fault from being reported too.
+  - name: etcd-monitor-causes
+    rules:
+      # The findings that have no alert of their own. One about connections does not begin beside
+      # the alerts that it can cause, which name it. It does not end because of them.
+      - alert: EtcdFindingPersists
+        expr: >-
+          group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
+            severity="warning",
+            code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+          }[3m]))
+          unless on (cluster, code, member) (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on (cluster) (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted",severity!="none"}
+                or ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"}
+              )
+              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+            unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
+          )
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
+          description: >-
+            etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.cluster }}
+            for more than ten minutes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
+      # alert has the kind of each other one, for longer: a consequence stays in a range of
+      # five minutes, and may fire before a cause with a long `for`. Only the first twelve
+      # minutes of waiting count, or a cause that never fires could mute for ever.
+      - alert: EtcdFaultKnown
+        expr: >-
+          group by (cluster, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",severity="warning",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: exporter, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

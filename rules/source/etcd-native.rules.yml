@@ -1,0 +1,1562 @@
+# Alerts for etcd 3.4 to 3.7, based only on etcd's own metrics, scraped from the
+# members or through etcd-monitor's /proxy. They can replace etcd's mixin. If you
+# run the exporter, etcd-monitor.rules.yml covers more; you can load both files.
+#
+#   kind    what happened. etcd-monitor.rules.yml uses the same word for the same
+#           fault
+#   type    the broad category, for routing and reports
+#
+# How clusters and members are identified:
+#
+# * etcd's metrics do not name the cluster. Give the targets a label `cluster`, with
+#   relabel_configs or static_configs, so that `up` has it too. Without one, the job
+#   name serves as the cluster. That is the only purpose of
+#     label_replace(label_join(X, "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+#   in the alerts: it copies the job to `cluster` where that is empty. An external
+#   label is not enough, because rules do not see it.
+# * A recorded series has `cluster` only if its input has. Otherwise it would hide an
+#   external label of that name, and two sites would write the same series to a central
+#   store. It has `job` instead:
+#     label_replace(label_join(X, "was", "", "job"), "job", "", "cluster", ".+")
+#   removes the job if there is a cluster. The copy keeps two jobs that scrape the same
+#   target apart until they are aggregated.
+# * A member is identified by instance, plus pod and member where those labels
+#   exist. The label `via` separates what is scraped through etcd-monitor from what is
+#   scraped directly, so that a member scraped both ways is not counted twice. All
+#   other scrape labels are aggregated away.
+# * Conditions on the same target are joined on (cluster, job, instance). Metrics
+#   that other programs have too are joined to etcd_server_id, so the job can have any
+#   name.
+#
+# Conventions:
+#
+# * Never count targets to find the quorum or the cluster size: once discovery drops
+#   a target, `up` has no trace of it. The members themselves report whether they have
+#   a leader, and who their peers are.
+# * rate() and increase() come before the aggregation, or a member that disappears
+#   would look like a counter reset. Sums are made from the maximum for each target, as
+#   two replicas of Prometheus may have stored it twice.
+# * Unless noted otherwise, `for` is as long as the range of the increase(), so a
+#   single burst, which stays in the range for that long, does not fire an alert.
+# * Scrapes may be 5 seconds to 2 minutes apart, and each member has its own moment. A
+#   sample counts until the next one, so a single scrape around an election could outlast
+#   a `for` of one minute. Such rules pause while a sample is a minute old and differs
+#   from the one before:
+#     time() - timestamp(X) >= 60 and X unless X == last_over_time(X[5m] offset 2m)
+#   `and X` is for VictoriaMetrics, whose timestamp() also returns series that have ended.
+# * Histograms may be stored as classic buckets, as native histograms, or as both. The
+#   buckets come first, and `or` keeps the other form from counting too. Only
+#   histogram_count() could count the samples of a native histogram, and vmalert does not
+#   start with that function, so a counter of what causes the samples stands in.
+# * A target that cannot be scraped has no series, and that must not look like a
+#   recovery. EtcdServerMemberDown, EtcdServerMemberMissing and
+#   EtcdServerClusterUnreachable take over from the warnings that fall silent. A page
+#   stays: its expression ends with `or ALERTS{...}` on itself. If the text has a figure,
+#   that part has the value 0, and the text says that there is no measurement.
+#
+# Requires Prometheus 2.42 or later.
+groups:
+  - name: etcd-native-members
+    rules:
+      # All targets that are etcd members. While a target is down, its entry is
+      # carried over from the previous evaluation, however long that lasts.
+      - record: etcd_server:target
+        expr: >-
+          group by (cluster, job, via, instance, pod, member, server_id) (etcd_server_id)
+          or on (cluster, job, instance) (
+            last_over_time(etcd_server:target[15m])
+            and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
+          )
+
+      # The members behind the targets, each listed once.
+      - record: etcd_server:member
+        expr: >-
+          group by (cluster, job, via, server_id) (@cluster_or_job(
+            etcd_server:target
+          ))
+
+      # Whether each voting member sees a leader. Learners are left out: they may
+      # still report a leader for seconds after all voters are gone. Programs that
+      # only contain etcd's packages, such as Loki, never see one, and have no ID.
+      - record: etcd_server:has_leader
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (@cluster_or_job(
+            etcd_server_has_leader and on (cluster, job, instance) etcd_server_id
+            unless on (cluster, job, instance) etcd_server_is_learner == 1
+          ))
+
+      # The members that claim to be the leader.
+      - record: etcd_server:leader
+        expr: >-
+          group by (cluster, job, via, server_id) (@cluster_or_job(
+            etcd_server_id and on (cluster, job, instance) etcd_server_is_leader == 1
+          ))
+
+      # Members measure the round-trip time to every peer every 30 seconds, whether the peer
+      # is up or not, until it is removed from the cluster. In every version of etcd, this
+      # is as good as the member list. The quantile of a native histogram is a number if
+      # there are new samples, and NaN if not.
+      - record: etcd_server:peer
+        expr: >-
+          group by (cluster, job, via, server_id) (label_replace(@cluster_or_job(
+            increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
+          ), "server_id", "$1", "To", "(.*)"))
+
+      # How many more voting members may fail, at least: one that is not scraped counts as a
+      # failed voter. That is good enough for the texts of alerts, but not for their
+      # conditions.
+      - record: etcd_server:failure_tolerance
+        expr: >-
+          count by (cluster, job, via) (group by (cluster, job, via, server_id) (@cluster_or_job(
+            etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
+            unless on (cluster, job, instance) etcd_server_is_learner == 1
+          )))
+          - floor(1 + count by (cluster, job, via) (
+            (etcd_server:peer or etcd_server:member)
+            unless on (cluster, job, via, server_id) @cluster_or_job(
+              etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
+            )
+          ) / 2)
+
+      # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
+      # restart the keep_firing_for of a page whose fault is over.
+      - record: etcd_server:cluster_unseen
+        expr: >-
+          group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
+          unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+
+      # An election takes seconds, `for` is a minute. One member without a leader,
+      # or two of five, is not a lost quorum as long as another member has one. A lost
+      # scrape must not restart `for`, nor may a dead member's last leader count. The
+      # longer range is for a last member that keeps crashing.
+      - alert: EtcdServerQuorumLost
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            or max by (cluster, job, via) (max_over_time(etcd_server:has_leader[5m])) == 0
+          ))
+          unless on (cluster, via) @job_as_cluster(
+            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+            unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+          )
+          or group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+          and on (cluster, via) @job_as_cluster(
+            etcd_server:cluster_unseen
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
+          description: >-
+            None of the voting members of {{ $labels.cluster }} that can be scraped sees a leader, so there is no
+            quorum. Writes and linearizable reads fail.
+          resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member that cannot be scraped cannot report that it has no leader. This fires as long
+      # as the targets exist but are down. If discovery drops them, the cluster may have been
+      # removed on purpose, so it ends after a day.
+      #
+      # It is silent if the same member on the same host responds under another name: without a
+      # label `cluster`, that is what a job looks like that was renamed, or is one of two. Nor does
+      # it begin for members behind an exporter that is down: that says nothing about them, and
+      # EtcdMonitorDown pages once for all its clusters.
+      - alert: EtcdServerClusterUnreachable
+        expr: >-
+          group by (cluster, via) (@job_as_cluster(
+            last_over_time(etcd_server:member[1h])
+            or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
+          ))
+          unless on (cluster, via) @job_as_cluster(
+            etcd_server:has_leader
+          )
+          unless on (cluster, via) (
+            @job_as_cluster(
+              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+              and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            )
+            unless on (cluster, via) @job_as_cluster(
+              etcd_server:member
+            )
+          )
+          unless on (cluster, via) (
+            label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
+            unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
+          )
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
+        annotations:
+          summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
+          description: >-
+            Prometheus scraped voting members of {{ $labels.cluster }} within the last day, or still has them as
+            targets, but none of them responds now. It is unknown whether clients reach them.
+          resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The cluster works, but one member is cut off from it. If no member has a
+      # leader, EtcdServerQuorumLost fires instead.
+      - alert: EtcdServerMemberNoLeader
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
+            and on (cluster, job, via) max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 1
+          ))
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: native, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sees no leader.'
+          description: >-
+            Other members of {{ $labels.cluster }} have a leader, but
+            {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients
+            connected to it cannot write.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A reboot takes about three minutes. A member that is back at a new address is not
+      # down, even if discovery still lists the old one.
+      - alert: EtcdServerMemberDown
+        expr: >-
+          group by (cluster, via, instance, pod, member) (@job_as_cluster(
+            etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
+            unless on (cluster, job, via, server_id) etcd_server_id
+          ))
+        for: 3m
+        labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
+          description: >-
+            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A peer without a target was dropped by discovery, or was added and never started.
+      - alert: EtcdServerMemberMissing
+        expr: >-
+          group by (cluster, via, server_id) (@job_as_cluster(
+            etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
+          description: >-
+            Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a target of
+            Prometheus. It was never started, or it runs unmonitored and could fail without an alert.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
+          command: etcd-monitor ctl --local member list -w table
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A deposed leader still claims to lead for up to three seconds, and its last
+      # scrape for as long as the scrape interval. Two leaders belong to the same
+      # cluster if some member has both as peers, or is one of them and has the
+      # other as a peer.
+      - alert: EtcdServerMultipleLeaders
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            count by (cluster, job, via) (etcd_server:leader)
+            and on (cluster, job, via) (
+              count by (cluster, job, via, instance) (
+                group by (cluster, job, via, instance, server_id) (@cluster_or_job(
+                  label_replace(
+                    etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+                  , "server_id", "$1", "To", "(.*)")
+                  or etcd_server_id
+                ))
+                and on (cluster, job, via, server_id) etcd_server:leader
+              ) > 1
+            )
+          ))
+          unless on (cluster, via) @job_as_cluster(
+            time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
+            unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
+          )
+          or 0 * group by (cluster, via) (@paging(EtcdServerMultipleLeaders))
+          and on (cluster, via) @job_as_cluster(
+            etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
+          description: >-
+            {{ if $value -}}
+            {{ $value | humanize }} members of {{ $labels.cluster }} have been leaders at the same time for more than a
+            minute. If both accept writes, their data diverge
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Leaders that are not peers of each other: most likely two clusters that are
+      # scraped under one name. That is no reason to page anyone, but each cluster
+      # would hide the other's loss of quorum. Last values count only if all scrapes are
+      # lost: a leader that was replaced is none.
+      - alert: EtcdServerMultipleLeaders
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            count by (cluster, job, via) (
+              etcd_server:leader
+              or last_over_time(etcd_server:leader[1m]) unless on (cluster, job, via) etcd_server:leader
+            ) > 1
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
+        annotations:
+          summary: '{{ $value | humanize }} leaders are scraped under the name of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
+            different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other
+            has lost its leader.
+          resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # increase() extrapolates, by much if a series is short, so this takes the larger of
+      # two counts that are never too high. The first is exact unless the member has
+      # restarted. The second leaves out each reset, and the first leader that the member
+      # sees after it.
+      - record: etcd_server:leader_changes:count1h
+        expr: >-
+          max by (cluster, job, via) (@cluster_or_job(
+            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+            or label_replace(
+              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+            , "across", "restarts", "", "")
+          ))
+
+      # Restarting the leader, or moving leadership away before a restart, is one change.
+      # The limit is for a rolling restart of three members; each further member of that
+      # hour adds one, even if its target is gone now.
+      - alert: EtcdServerLeaderFlapping
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            etcd_server:leader_changes:count1h
+          ))
+          and on (cluster, via)
+          max by (cluster, via) (@job_as_cluster(
+            etcd_server:leader_changes:count1h
+          ))
+          - clamp_min(count by (cluster, via) (group by (cluster, via, server_id) (@job_as_cluster(
+            last_over_time(etcd_server:member[1h])
+          ))) - 3, 0)
+          > 3
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          description: >-
+            A member of {{ $labels.cluster }} saw {{ $value | humanize }} leader changes within an hour. Each change
+            stops writes for seconds.
+          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Catching up takes minutes. A learner that is still one after an hour was
+      # forgotten. The range bridges failed scrapes.
+      - alert: EtcdServerLearnerStuck
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_server_is_learner[5m])
+          )) == 1
+        for: 1h
+        labels: {severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
+            than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An upgrade should be finished within a day.
+      - alert: EtcdServerVersionSkew
+        expr: >-
+          count by (cluster, via) (group by (cluster, via, server_version) (@job_as_cluster(
+            last_over_time(etcd_server_version[5m])
+          ))) > 1
+        for: 24h
+        labels: {severity: info, origin: native, kind: version_skew, type: version}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          description: >-
+            Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
+            more than 24 hours. An upgrade was probably left unfinished.
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A rolling restart restarts each member once. Only a restart resets a
+      # process's CPU time. The start time is no use: it moves whenever the host's
+      # clock is adjusted.
+      - alert: EtcdServerRestarting
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            resets(process_cpu_seconds_total[1h]) >= 3
+            and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
+          ))
+        labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
+            {{ $value | humanize }} times within an hour.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+          command: journalctl -u etcd --since=-2h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-latency
+    rules:
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
+      # interval, 0.5 s half the election timeout. With less than one sync in ten
+      # seconds, the percentile would be a single sample. A process that gets no CPU time
+      # measures slow syncs too, so the texts do not blame the disk.
+      #
+      # The value is the lower bound of the bucket that holds the percentile. etcd's buckets
+      # double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      - alert: EtcdServerWALFsyncSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            0.001 * 2 ^ (ceil(log2((
+              @classic_fsync_p99()
+              or @native_fsync_p99()
+            ) / 0.001)) - 1) >= 0.1
+            unless @too_few_fsyncs()
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
+            sync.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This does not begin for a few syncs, or for those of a defragmentation. A member that was
+      # away has to work for a while before it can be judged again. The last part is for a disk
+      # that gets so slow that too few syncs end for a percentile.
+      - alert: EtcdServerWALFsyncSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            0.001 * 2 ^ (ceil(log2((
+              @classic_fsync_p99()
+              or @native_fsync_p99()
+            ) / 0.001)) - 1) >= 0.5
+            unless @too_few_fsyncs()
+          ))
+          unless on (cluster, via, instance, pod, member) (@job_as_cluster(
+            max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+          )
+          unless on (cluster, via, instance, pod, member) @paging(EtcdServerWALFsyncSlow))
+          or 0 * group by (cluster, via, instance, pod, member) (@paging(EtcdServerWALFsyncSlow))
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          )
+          unless on (cluster, via, instance, pod, member) @job_as_cluster(
+            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+          )
+          or 0 * group by (cluster, via, instance, pod, member) (@paging(EtcdServerWALFsyncSlow))
+          and on (cluster, via, instance, pod, member) @job_as_cluster(
+            @too_few_fsyncs()
+            and (
+              max_over_time(etcd_server_proposals_pending[5m]) > 0
+              or @classic_fsync_p99() > 1
+              or @native_fsync_p99() > 1
+            )
+          )
+        for: 5m
+        labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          description: >-
+            {{ if $value -}}
+            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
+            replaced. Expect leader elections and failed writes
+            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The latest of the last five minutes in which the longest sync was in a bucket above
+      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape
+      # interval. Minutes with a restart are left out, and those in which a defragmentation
+      # or a snapshot had started and not ended before. Three buckets are enough for that,
+      # and the others would be most of what the query loads.
+      - record: etcd_server:stall_timestamp_seconds
+        expr: >-
+          max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
+            (
+              histogram_quantile(1,
+                last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m])
+                - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m] offset 1m)
+              ) > 1.5
+              or histogram_quantile(1,
+                last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
+                - last_over_time(etcd_disk_wal_fsync_duration_seconds[5m] offset 1m)
+              ) > 1.5
+            )
+            unless on (cluster, job, instance)
+              last_over_time(process_cpu_seconds_total[5m]) < last_over_time(process_cpu_seconds_total[5m] offset 1m)
+            unless on (cluster, job, instance)
+              sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
+              > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
+          ))[5m:1m])
+
+      # Counts minutes, because one stall may hold up several syncs. Each is recorded for
+      # five minutes, which makes the range an hour.
+      - alert: EtcdServerMemberStalling
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
+          ))
+        labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} took more
+            than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
+            election.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # According to etcd's documentation, 25 ms is healthy.
+      - alert: EtcdServerBackendCommitSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            0.001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+              or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
+            ) / 0.001)) - 1) >= 0.25
+            unless (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
+        annotations:
+          summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+          resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The heartbeat interval is 0.1 s. Each peer is probed even without traffic, so no minimum
+      # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
+      # the lower quartile is the median of those that measure the network. Only the lower bound of
+      # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
+      # One probe that hung for an hour disappears from the member's moving average (each probe
+      # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+      # alerts that it mutes have passed.
+      - alert: EtcdServerPeerRoundTripSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member, peer) (label_replace(@job_as_cluster(
+            0.0001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+            ) / 0.0001)) - 1) >= 0.15
+          ), "peer", "$1", "To", "(.*)"))
+        for: 6m
+        keep_firing_for: 6m
+        labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
+        annotations:
+          summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
+          description: >-
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the
+            member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which
+            the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+          resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
+      # for slow reads, `for` has an extra minute: the burst of one election may span
+      # several scrapes.
+      - alert: EtcdServerHeartbeatSendFailures
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            increase(etcd_server_heartbeat_send_failures_total[5m]) > 5
+          ))
+        for: 6m
+        labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
+        annotations:
+          summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | humanize }}
+            heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+          resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # etcd counts an apply as slow if it takes more than 100 ms.
+      - alert: EtcdServerSlowApplies
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            rate(etcd_server_slow_apply_total[5m]) > 0.1
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: slow_applies, type: high_latency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
+          description: >-
+            On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }},
+            {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      - alert: EtcdServerSlowReadIndex
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            increase(etcd_server_slow_read_indexes_total[5m]) > 5
+            unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
+          ))
+        for: 6m
+        labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
+        annotations:
+          summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} waited
+            too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
+          resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-requests
+    rules:
+      # Unary requests of clients. Streams are left out, because a watch that its client
+      # closes counts as an error. etcd exports every code for every method, some 700 series
+      # that are nearly all 0, so only this rule reads them, and it keeps the failures that
+      # occur.
+      - record: etcd_server:grpc_responses:rate5m
+        expr: >-
+          sum by (cluster, job, via, method, grpc_code) (label_replace(@cluster_or_job(
+            max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
+              or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+            )
+          ), "method", "$1", "grpc_method", "(.*)"))
+
+      # Request latency per method. etcd has these metrics only with
+      # --metrics=extensive. Since 3.7 it always has a metric of its own, which
+      # covers most methods. Maintenance calls such as Defragment are left out: they
+      # may take long.
+      - record: etcd_server:request_duration_seconds_bucket:rate5m
+        expr: >-
+          sum by (cluster, job, via, method, le) (label_replace(@cluster_or_job(
+            max by (cluster, job, via, instance, grpc_service, grpc_method, le) (
+              rate(grpc_server_handling_seconds_bucket{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
+            )
+          ), "method", "$1", "grpc_method", "(.*)"))
+          or on (cluster, job, via)
+          sum by (cluster, job, via, method, le) (label_replace(@cluster_or_job(
+            max by (cluster, job, via, instance, type, success, le) (
+              rate(etcd_server_request_duration_seconds_bucket{type!~"Compact.*"}[5m])
+            )
+          ), "method", "$1", "type", "(.*)"))
+
+      # The same choice of metrics for native histograms. max() ignores those, so avg()
+      # merges what two replicas of Prometheus have stored.
+      - record: etcd_server:request_duration_seconds:p99
+        expr: >-
+          histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m)
+          or on (cluster, job, via)
+          histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(@cluster_or_job(
+            avg by (cluster, job, via, instance, grpc_service, grpc_method) (
+              rate(grpc_server_handling_seconds{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
+            )
+          ), "method", "$1", "grpc_method", "(.*)")))
+          or on (cluster, job, via)
+          histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(@cluster_or_job(
+            avg by (cluster, job, via, instance, type, success) (
+              rate(etcd_server_request_duration_seconds{type!~"Compact.*"}[5m])
+            )
+          ), "method", "$1", "type", "(.*)")))
+
+      # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
+      # cannot fire.
+      - record: etcd_server:request_duration_measured
+        expr: >-
+          group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
+          or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
+
+      # Requests per second by method, which native histograms do not tell.
+      - record: etcd_server:grpc_method_requests:rate5m
+        expr: >-
+          sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
+
+      # Less than one request per second is too little for a percentile. What etcd 3.7
+      # calls ReadonlyTxn is a Txn to gRPC. Its buckets are those of syncs, so the limit is held
+      # against the lower bound of such a bucket.
+      - alert: EtcdServerGRPCRequestsSlow
+        expr: >-
+          max by (cluster, via, method) (@job_as_cluster(
+            etcd_server:request_duration_seconds:p99
+            and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= 1
+            and on (cluster, job, via, method) 1 <= (
+              etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
+              or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m
+              or on (cluster, job, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
+            )
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}
+        annotations:
+          summary: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is
+            {{ $value | humanizeDuration }}.
+          resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      - record: etcd_server:grpc_requests:rate5m
+        expr: >-
+          sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
+
+      # Requests that failed because of etcd. Errors that clients cause themselves,
+      # such as FailedPrecondition and Canceled, do not count.
+      - record: etcd_server:grpc_errors:rate5m
+        expr: >-
+          sum by (cluster, job, via) (
+            etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+          )
+          or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
+
+      # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
+      # hour uses up 2 % of the error budget. The short window ends the alert soon
+      # after the problem does.
+      #
+      # The page begins only with enough requests and history, and not while the short window has
+      # the failures of an outage that has paged. None of that ends it.
+      - alert: EtcdServerGRPCErrorBudgetBurn
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
+            and on (cluster, job, via)
+            @failed_fraction(1h) > 0.0144
+          ))
+          and on (cluster, via) (
+            @job_as_cluster(
+              etcd_server:grpc_requests:rate5m > 1 and @recorded_for(1h)
+            )
+            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
+          )
+          or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+          and on (cluster, via) @job_as_cluster(
+            last_over_time(etcd_server:cluster_unseen[5m])
+            unless etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m <= 0.0144
+          )
+        for: 2m
+        labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+          description: >-
+            {{ if $value -}}
+            {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} are failing, and have been for
+            long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdServerGRPCErrorsSlowBurn
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            (
+              @failed_fraction(30m) > 0.006
+              and on (cluster, job, via)
+              @failed_fraction(6h) > 0.006
+              and on (cluster, job, via) @recorded_for(6h)
+              or on (cluster, job, via)
+              @failed_fraction(2h) > 0.003
+              and on (cluster, job, via)
+              @failed_fraction(1d) > 0.003
+              and on (cluster, job, via) @recorded_for(1d)
+            )
+            and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
+          ))
+          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          unless on (cluster, via) (
+            @job_as_cluster(
+              etcd_server:grpc_errors:rate5m <= 0.003 * etcd_server:grpc_requests:rate5m
+            )
+            and on (cluster) last_over_time(ALERTS{origin=~"native|exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          description: >-
+            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. At this
+            rate, the month's error budget (0.1 % of requests) is used up within days.
+          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-raft
+    rules:
+      # Each member counts the writes that wait for it. The minimum over three
+      # minutes ignores spikes, and a failed scrape does not restart `for`. The
+      # `for` of two minutes keeps the first scrape of a new member from firing.
+      # During a defragmentation, all writes wait.
+      - alert: EtcdServerProposalsPending
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            min_over_time(etcd_server_proposals_pending[3m]) > 100
+            unless on (cluster, job, instance) etcd_disk_defrag_inflight == 1
+          ))
+        for: 2m
+        labels: {severity: warning, origin: native, kind: proposals_pending, type: proposal_queue}
+        annotations:
+          summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            At least {{ $value | humanize }} writes have been pending on
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} for minutes: the leader cannot
+            commit them as fast as they arrive.
+          resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Without a leader all proposals fail, and EtcdServerQuorumLost or
+      # EtcdServerMemberNoLeader fires.
+      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      - alert: EtcdServerProposalsFailing
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            increase(etcd_server_proposals_failed_total[5m]) > 5
+            and on (cluster, job, instance) last_over_time(etcd_server_has_leader[3m]) == 1
+            unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
+          ))
+        for: 5m
+        labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
+        annotations:
+          summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are failing.'
+          description: >-
+            {{ $value | humanize }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} failed within five minutes, although the member has a leader.
+          resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A fifth of the 5000 at which etcd rejects writes. Both values come from one
+      # scrape of one process, so they are consistent. During a defragmentation
+      # nothing is applied.
+      - alert: EtcdServerApplyLag
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_server_proposals_committed_total[3m]) - last_over_time(etcd_server_proposals_applied_total[3m]) > 1000
+            unless on (cluster, job, instance) last_over_time(etcd_disk_defrag_inflight[3m]) == 1
+          ))
+        for: 5m
+        labels: {severity: warning, origin: native, kind: apply_lag, type: proposal_queue}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has a backlog of
+            {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The series appears with the first failure, so increase() sees only the
+      # second. A snapshot that is sent at the second attempt therefore fires
+      # nothing.
+      - alert: EtcdServerSnapshotSendFailing
+        expr: >-
+          max by (cluster, via, instance, pod, member, peer) (label_replace(@job_as_cluster(
+            increase(etcd_network_snapshot_send_failures[15m]) > 0
+          ), "peer", "$1", "To", "(.*)"))
+        for: 5m
+        labels: {severity: warning, origin: native, kind: snapshot_send_failing, type: proposal_queue}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has repeatedly failed to send
+            a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
+          command: journalctl -u etcd | grep -E 'snapshot' | tail -20
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-database
+    rules:
+      # A quota of -1 means none. etcd compares the quota with the size of the file,
+      # free pages included.
+      - alert: EtcdServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota ({{ $value | humanizePercentage }}).'
+          description: >-
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
+      # If a member gets a new address, it stays until the alert for that one fires.
+      - alert: EtcdServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
+          ))
+          or 0 * group by (cluster, via, instance, pod, member) (@paging(EtcdServerDatabaseNearQuota))
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+          )
+          unless on (cluster, via, instance, pod, member) @job_as_cluster(
+            etcd_mvcc_db_total_size_in_bytes
+          )
+        for: 5m
+        labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          description: >-
+            {{ if $value -}}
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now
+            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The file, and the part of it in use, as fractions of the quota.
+      # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+      - record: etcd_server:db_file_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (@cluster_or_job(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+          ))
+      - record: etcd_server:db_data_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (@cluster_or_job(
+            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+          ))
+
+      - record: etcd_server:db_file_burst_ratio
+        expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+      - record: etcd_server:db_data_burst_ratio
+        expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+      - record: etcd_server:db_overflow_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (@cluster_or_job(
+            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+            unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+          ))
+          and etcd_server:db_data_ratio > 0.3
+          or 0 * etcd_server:db_data_ratio
+
+      - record: etcd_server:db_fast_fill_seconds
+        expr: >-
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+          - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+          or
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+          - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+          or
+          420 * (1 - etcd_server:db_data_ratio)
+          / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+          and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+          - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+
+      - record: etcd_server:db_filling_seconds
+        expr: >-
+          (
+            0 * (etcd_server:db_file_ratio >= 1)
+            or etcd_server:db_fast_fill_seconds
+            or 3900 * (1 - etcd_server:db_file_ratio)
+            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+          )
+          and (
+            (
+              etcd_server:db_fast_fill_seconds
+              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+            )
+            unless etcd_server:db_file_ratio > 0.98
+            or
+            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+          )
+
+      - alert: EtcdServerDatabaseFillingUp
+        expr: >-
+          min by (cluster, via, instance, pod, member) (@job_as_cluster(
+            round(etcd_server:db_filling_seconds, 60)
+          ))
+        labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          description: >-
+            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The minimum applies to the space that a defragmentation would free: small
+      # databases do not matter, and a large file may be nearly empty.
+      - alert: EtcdServerDatabaseFragmented
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
+            and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
+          ))
+        for: 30m
+        labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
+          description: >-
+            Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} would free
+            {{ $value | humanize1024 }}B.
+          resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
+      # raised, once for every write in flight, but down by only one when it is
+      # disarmed. So it stays above 0 until the member restarts, and then it is gone
+      # even if the alarm is still active. To tell whether an alarm is over, this
+      # records the number of puts at the time the count last rose, or at the last
+      # restart, which resets it. The first rise goes unseen if Prometheus stores its
+      # scrape between this rule and the next. Without the last operand, there would
+      # then be no record, and the alert would never end.
+      - record: etcd_server:puts_at_alarm
+        expr: >-
+          (
+            max by (cluster, job, instance) (etcd_mvcc_put_total)
+            and on (cluster, job, instance) (
+              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+              unless on (cluster, job, instance)
+              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+              <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+            )
+            or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
+            or last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by (cluster, job, instance) (etcd_mvcc_put_total)
+          )
+          and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
+      - record: etcd_server:alarms
+        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+
+      # Within one process, the count falls only when the alarm is disarmed, and raising it
+      # again makes up for that. This records what is left, for as long as the count stays
+      # there.
+      - record: etcd_server:alarm_disarmed
+        expr: >-
+          (
+            max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
+            or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms) == last_over_time(etcd_server:alarm_disarmed[15m])
+          )
+          unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
+
+      # Under either alarm etcd rejects every put. A put that has succeeded since
+      # the alarm was last raised proves that it was disarmed.
+      # That covers a fall which a rise between the same two scrapes has hidden. So does an
+      # exporter, if there is one, because it reads the alarms themselves.
+      - alert: EtcdServerAlarmActive
+        expr: >-
+          group by (cluster, via, server_id, alarm) (label_replace(@job_as_cluster(
+            etcd_debugging_server_alarms > 0
+            unless on (cluster, job, instance)
+            max by (cluster, job, instance) (etcd_mvcc_put_total) > etcd_server:puts_at_alarm
+            unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
+          ), "alarm", "$1", "alarm_type", "(.*)"))
+          unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          or group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+          and on (cluster, via) @job_as_cluster(
+            etcd_server:cluster_unseen
+          )
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
+        annotations:
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          description: >-
+            Member {{ $labels.server_id }} of {{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}.
+            {{- if eq $labels.alarm "NOSPACE" }} The database is full
+            {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }}:
+            its size is {{ .Value | humanize1024 }}B
+            {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }},
+            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Every member applies every put, so all of them have the same keys.
+      - alert: EtcdServerKeysGrowth
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
+            and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
+          ))
+        for: 30m
+        labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
+          resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The comparison is with the lowest number of the last hour, so that keys which come
+      # and go, such as a benchmark's, make no fall. Only the leader counts: it neither
+      # lags nor loads a snapshot. If it has just started, the cluster may have been restored.
+      - record: etcd_server:keys_fell
+        expr: >-
+          max by (cluster, job, via) (@cluster_or_job(
+            min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total >= 100
+            and (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total)
+            / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) >= 0.1
+            and on (cluster, job, instance) etcd_server_is_leader == 1
+            and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
+            and on (cluster, job, instance) etcd_server_id
+          ))
+
+      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+      - alert: EtcdServerKeysFell
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            max_over_time(etcd_server:keys_fell[55m])
+          ))
+        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
+            save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An expired lease is revoked on every member, so the revocations already
+      # include the expired leases.
+      - alert: EtcdServerLeaseExplosion
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            increase(etcd_debugging_lease_granted_total[1h]) - increase(etcd_debugging_lease_revoked_total[1h]) > 100000
+          ))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $labels.cluster }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and
+            neither reuse nor revoke them.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor ctl --local lease list | head -1
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
+      # member, which does not respond until it is finished.
+      - alert: EtcdServerDefragRunning
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            etcd_disk_defrag_inflight
+          )) == 1
+        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} does not respond until its
+            defragmentation is finished.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-resources
+    rules:
+      - alert: EtcdServerFileDescriptorsNearLimit
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
+            and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
+          ))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for members that do not report how many CPUs they may use (builds
+      # before 3.6).
+      - alert: EtcdServerCPUHigh
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            rate(process_cpu_seconds_total[5m]) / last_over_time(go_sched_gomaxprocs_threads[3m]) > 0.9
+            and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
+          ))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: cpu_high, type: resource}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} uses
+            {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster
+            may lose its leader.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Watchers that fall behind for a moment catch up. If some are always behind,
+      # their clients do not read.
+      - alert: EtcdServerSlowWatchers
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
+          ))
+        for: 5m
+        labels: {severity: warning, origin: native, kind: slow_watchers, type: resource}
+        annotations:
+          summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          description: >-
+            At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
+          resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # After a rolling restart, the same watchers are on fewer members, so their total must
+      # have grown too.
+      - alert: EtcdServerWatcherExplosion
+        expr: >-
+          max by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
+            and last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 2 * last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)
+            unless on (cluster, job, via)
+            sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m])))
+            < 1.1 * sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)))
+          ))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanize }}
+            watchers, more than twice as many as a day ago.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # A revision never goes back. Members are scraped at different times, so these rules compare
+  # with values that are older than a scrape interval, and miss a loss of less than three
+  # minutes of writes.
+  - name: etcd-native-revision
+    rules:
+      # The position of each member that has a leader. A pod keeps its name through a
+      # restore, but not its address. A new cluster ID comes with new member IDs.
+      - record: etcd_server:revision
+        expr: >-
+          max by (cluster, job, via, instance, pod, member, server_id) (label_replace(@cluster_or_job(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          ), "instance", "", "pod", ".+"))
+      - record: etcd_server:applied
+        expr: >-
+          max by (cluster, job, via, instance, pod, member, server_id) (label_replace(@cluster_or_job(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          ), "instance", "", "pod", ".+"))
+
+      # The highest position among the peers of each member. One job may have several clusters.
+      - record: etcd_server:peer_revision
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(@cluster_or_job(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+          ), "server_id", "$1", "Remote", "(.*)"))
+      - record: etcd_server:peer_applied
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(@cluster_or_job(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+          ), "server_id", "$1", "Remote", "(.*)"))
+
+      # A follower may be behind its old revision after a restart, but a leader has all entries.
+      - record: etcd_server:revision_fell
+        expr: >-
+          group by (cluster, job, via) (
+            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            and on (cluster, job, via, server_id) etcd_server:leader
+          )
+
+      - alert: EtcdServerRevisionWentBack
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            last_over_time(etcd_server:revision_fell[1h])
+          ))
+        labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
+        annotations:
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          description: >-
+            Within the last hour, the leader of {{ $labels.cluster }} had a lower revision than before: the cluster was
+            restored from a backup, or has lost its data. Clients that were watching miss changes until they are
+            restarted.
+          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The member has applied all that its peers had, and has not reached their revision.
+      # A member that is only behind has not applied as much. `for` is longer than the
+      # offset, during which a restored cluster is compared with its past.
+      - alert: EtcdServerMemberDataDiffers
+        expr: >-
+          group by (cluster, via, instance, pod, member) (@job_as_cluster(
+            last_over_time(etcd_server:revision[3m]) < on (cluster, job, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            and
+            last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_applied[3m] offset 3m)
+          ))
+          or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          )
+          unless on (cluster, via, instance, pod, member) @job_as_cluster(
+            etcd_server:revision
+          )
+        for: 10m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has other data than its peers.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
+            {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Without its input, an alert is silent as if all were well.
+  - name: etcd-native-input
+    rules:
+      # Filters drop whole families, so one metric stands for each family that the rules
+      # read. A member with a leader has finished starting, and exports them all, but only a
+      # follower is sure to have peers. If no target at all is known as a member or an
+      # exporter, the name of the job is all that is left.
+      - record: etcd_server:metrics_missing
+        expr: >-
+          group by (cluster, job, via, instance, missing) (
+            label_replace(
+              (
+                etcd_server_id or etcd_mvcc_db_total_size_in_bytes > 0
+                or up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 1
+                and up{job=~".*etcd.*"} offset 5m
+                unless on () (etcd_server:target or etcd_monitor_build_info)
+              )
+              unless on (cluster, job, instance) etcd_server_has_leader
+            , "missing", "etcd_server_has_leader", "", "")
+            or @member_lacks(etcd_server_id)
+            or @member_lacks(etcd_server_quota_backend_bytes)
+            or @member_lacks(etcd_mvcc_db_total_size_in_bytes)
+            or @member_lacks(etcd_debugging_mvcc_keys_total)
+            or @member_lacks(process_cpu_seconds_total)
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_code="OK"}
+            , "missing", "grpc_server_handled_total", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) (
+                etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                or etcd_disk_wal_fsync_duration_seconds
+              )
+            , "missing", "etcd_disk_wal_fsync_duration_seconds_bucket", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1 and etcd_server_is_leader == 0
+              unless on (cluster, job, instance) (
+                etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_network_active_peers
+              )
+            , "missing", "etcd_network_peer_round_trip_time_seconds_count", "", "")
+          )
+
+      # The range bridges failed scrapes.
+      - alert: EtcdServerMetricsMissing
+        expr: >-
+          count by (cluster, via, missing) (@job_as_cluster(
+            last_over_time(etcd_server:metrics_missing[5m])
+          ))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: server_metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+          description: >-
+            Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
+            although every healthy member exports it. A filter probably drops it, with the rest of its family.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the name of its job suggests that such a target is etcd. Jobs whose working
+      # targets are something else are left out, and so are faults that another alert
+      # reports.
+      - alert: EtcdServerTargetNeverUp
+        expr: >-
+          group by (cluster, via, instance, pod, member) (@job_as_cluster(
+            up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
+            and up{job=~".*etcd.*"} offset 5m == 0
+            unless on (cluster, job, instance) etcd_server:target
+            unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
+            unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          ))
+          unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
+        for: 10m
+        labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
+            scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
+          resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # What keeps the consequences of a fault from being reported too.
+  - name: etcd-native-causes
+    rules:
+      # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
+      - alert: EtcdServerFaultKnown
+        expr: >-
+          group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",severity="warning",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: native, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
