@@ -1,6 +1,6 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var alarmActive = gauge("etcd_monitor_member_alarm_active",
 	"Whether the alarm is active for the member. Any member that responds can report it, even without a quorum. An unknown member appears with its ID; member is empty if the alarm names none.", "cluster", "member", "alarm")

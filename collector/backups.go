@@ -1,8 +1,8 @@
 package collector
 
 import (
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 var (

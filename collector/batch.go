@@ -14,9 +14,9 @@ package collector
 //     applies there, because /probe, the API and the timers want rounds too, and etcd must not
 //     get more requests for that. Only a scrape whose time ends before that round can begin gets
 //     the answers so far of a running one. And if its time is too short to prove a quorum lost, the
-//     quorum is that of a round up to five seconds before (internal/run/fleet/quorum.go).
+//     quorum is that of a round up to five seconds before (internal/fleet/quorum.go).
 //
-// In a large fleet, the batch does not ask all clusters in the same instant (internal/run/fleet/pace.go).
+// In a large fleet, the batch does not ask all clusters in the same instant (internal/fleet/pace.go).
 // That merges nothing: it keeps the wait for our own CPU out of the members' latency.
 
 import (
@@ -27,7 +27,7 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // maxBatchInterval is the longest time between the starts of two batches while the first one

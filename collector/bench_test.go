@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // BenchmarkScrape measures what a scrape of 102 members costs the exporter,

@@ -1,6 +1,6 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var blindSpot = gauge("etcd_monitor_cluster_blind_spot",
 	"1 while something cannot be checked. The log, the page and the API have the error. The label member is empty if it is not about one known member.",

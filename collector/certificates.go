@@ -2,7 +2,7 @@ package collector
 
 import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 var certificateNotAfter = gauge("etcd_monitor_certificate_not_after_timestamp_seconds",

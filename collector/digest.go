@@ -6,7 +6,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // digestFamilies are the metrics of the digest. Their names follow the names in

@@ -13,7 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // exposition is the response to one or more scrapes. It is encoded once, and

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // The label is not called id, because a cluster or a site may already have a label of that name.

@@ -1,6 +1,6 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var keysFell = gauge("etcd_monitor_cluster_keys_fell",
 	"Keys that were lost in the latest sharp fall of their number, for 15 minutes, and otherwise 0. Absent if the members' own metrics are not read.", "cluster")

@@ -16,7 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // A site that chose one of our labels would get it twice on a series, and lose the whole scrape.

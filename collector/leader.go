@@ -1,6 +1,6 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var (
 	hasLeader = gauge("etcd_monitor_cluster_has_leader",

@@ -6,15 +6,15 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/compress"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // View is everything known about one cluster at one time. Programs outside this module
 // cannot import the packages that define it and what it holds.
 type View = fleet.View
 
-// What a View holds. See internal/run/fleet, internal/keep/store and internal/cluster.
+// What a View holds. See internal/fleet, internal/keep/store and internal/cluster.
 type (
 	// Advertised is a client URL that a member advertises.
 	Advertised = fleet.Advertised

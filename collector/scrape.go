@@ -2,7 +2,7 @@ package collector
 
 import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 var (

@@ -1,6 +1,6 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var threshold = gauge("etcd_monitor_threshold",
 	"A limit that the alerting rules use, in base units.", "cluster", "name")

@@ -10,9 +10,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Helpers to write down views: each takes what the endpoints of a cluster

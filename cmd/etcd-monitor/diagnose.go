@@ -19,12 +19,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // searchFurther reads the logs of the members, unless the user has named logs. If one does not run, and neither

@@ -30,7 +30,7 @@ var layers = []struct {
 		"internal/collect/discover", "internal/collect/census", "internal/keep/backup", "internal/keep/backup/objectstore",
 		"internal/keep/store", "internal/keep/store/sql", "internal/keep/store/prometheus",
 	}},
-	{"fleet and flags", []string{"internal/run/fleet", "internal/run/cli"}},
+	{"fleet and flags", []string{"internal/fleet", "internal/run/cli"}},
 	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/internal/socket"}},
 	{"benchmark engines", []string{"benchmark/rpc/grpc"}},
 	{"lean benchmark engine", []string{"benchmark/rpc/h2"}}, // its tests compare it with grpc

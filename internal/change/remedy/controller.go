@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Options of a Controller.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"

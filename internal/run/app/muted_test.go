@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"

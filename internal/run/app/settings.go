@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // Settings are the settings that can change while the App runs. Intervals must be positive.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"

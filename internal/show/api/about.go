@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/common/version"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 //go:embed openapi.yaml

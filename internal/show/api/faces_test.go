@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose/top"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"

@@ -14,8 +14,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"

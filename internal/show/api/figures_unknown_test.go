@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 func TestSumNeedsEveryMemberThatMayRun(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
 	"github.com/etcd-monitor/etcd-monitor/docs"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // TestClusterPage tests that the page shows exactly what Health contains, also in its colours.

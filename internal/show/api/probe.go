@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/collector"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // parameter returns the value of a parameter that must be given exactly once.

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // maxObservationAge is the maximum age of the observation in a response.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // targetGroup is an element of Prometheus' HTTP service discovery.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 

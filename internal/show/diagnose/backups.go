@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // States of the location of a cluster's backups.

@@ -3,7 +3,7 @@ package diagnose
 import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 // BlindSpot is something that could not be checked.

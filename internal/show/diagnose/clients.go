@@ -8,8 +8,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Clients is what the clients of one member do, apart from etcd-monitor. Unknown values are null

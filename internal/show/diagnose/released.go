@@ -7,9 +7,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Released JSON has a list of its own for each sort of finding. This file derives those lists from

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Input is the input of a Report.

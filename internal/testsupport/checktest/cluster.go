@@ -11,9 +11,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 // Now is the time of all examples. It is early, because the clock of promtool begins at zero.

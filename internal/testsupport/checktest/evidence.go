@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 type values = map[string]float64

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
 const (

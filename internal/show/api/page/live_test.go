@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
