@@ -11,8 +11,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // diskUses are the flags that benchmark disk reads. The others are about a load on a cluster.

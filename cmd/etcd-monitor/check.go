@@ -12,10 +12,10 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 func addCheck(app *kingpin.Application) []verb {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // checkPrometheus asks a running Prometheus whether our alerts can fire and reach a receiver.

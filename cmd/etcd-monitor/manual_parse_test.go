@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
 var (

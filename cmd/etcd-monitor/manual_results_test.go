@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )

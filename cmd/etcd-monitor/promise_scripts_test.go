@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 

@@ -13,12 +13,12 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store/sql"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // exitUntested is the exit code if a policy could not be tested.

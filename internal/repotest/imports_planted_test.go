@@ -57,7 +57,7 @@ func TestViolations(t *testing.T) {
 		{"down, but forbidden", importing("internal/change/ctl", listed{Imports: ours("benchmark/jobs")}), "must not depend on the benchmark"},
 		{"unknown package", importing("internal/helper", listed{}), "missing in the table"},
 		{"missing package", validModule()[1:], "no such package"},
-		{"library of another package", importing("internal/run/app", listed{Imports: []string{"github.com/alecthomas/kingpin/v2"}}), "which only internal/run/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator may import"},
+		{"library of another package", importing("internal/run/app", listed{Imports: []string{"github.com/alecthomas/kingpin/v2"}}), "which only internal/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator may import"},
 		{"library of this package", importing("cmd/etcd-monitor", listed{Imports: []string{"github.com/alecthomas/kingpin/v2"}}), ""},
 		{"zap", importing("internal/collect/etcd", listed{Imports: []string{"go.uber.org/zap/zapcore"}}), "logging.SilentZap"},
 		{"etcd client", importing("internal/show/api", listed{Imports: []string{"go.etcd.io/etcd/client/v3"}}), "internal/collect/etcd"},

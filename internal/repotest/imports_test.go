@@ -30,7 +30,7 @@ var layers = []struct {
 		"internal/collect/discover", "internal/collect/census", "internal/keep/backup", "internal/keep/backup/objectstore",
 		"internal/keep/store", "internal/keep/store/sql", "internal/keep/store/prometheus",
 	}},
-	{"fleet and flags", []string{"internal/fleet", "internal/run/cli"}},
+	{"fleet and flags", []string{"internal/fleet", "internal/cli"}},
 	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/internal/socket"}},
 	{"benchmark engines", []string{"benchmark/rpc/grpc"}},
 	{"lean benchmark engine", []string{"benchmark/rpc/h2"}}, // its tests compare it with grpc
@@ -90,7 +90,7 @@ var owners = []owner{
 	{library: "gopkg.in/natefinch/lumberjack.v2", packages: "internal/base/logging", instead: "logging.File"},
 	{library: "github.com/gdamore/tcell", packages: "internal/show/diagnose/top", instead: "what internal/show/diagnose/top shows"},
 	{library: "go.uber.org/zap", packages: "internal/base/logging internal/testsupport/etcdtest internal/testsupport/oracle", instead: "a *slog.Logger, or logging.SilentZap"},
-	{library: "github.com/alecthomas/kingpin", packages: "internal/run/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator", instead: "an options struct"},
+	{library: "github.com/alecthomas/kingpin", packages: "internal/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator", instead: "an options struct"},
 	{library: "go.etcd.io/etcd/client", packages: "internal/collect/etcd internal/collect/observe internal/change/ops benchmark internal/testsupport/etcdtest internal/testsupport/oracle internal/testsupport/drill internal/testsupport/incident", instead: "what internal/collect/observe or internal/change/ops offers"},
 	{library: "go.etcd.io/etcd/client/pkg/v3/fileutil", packages: "internal/collect/diskbench", instead: "os"},
 	{library: "go.etcd.io/etcd/api", packages: "internal/collect/etcd internal/collect/observe internal/change/ops internal/change/ops/snapshot benchmark internal/testsupport/etcdtest internal/testsupport/etcdtest/fake internal/testsupport/drill tools/benchcompare", instead: "the types of internal/cluster"},

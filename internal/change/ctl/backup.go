@@ -9,10 +9,10 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // backupFlags are the flags of all commands that need space for a copy of a backup.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
 const batchHelp = "Run the commands in a file, one per line. A quoted value may contain line breaks. " +

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // runLive counts what is written to the cluster from now on. If the watch ends early, it prints

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
 const ctlHelp = `All commands of etcdctl, for the clusters in the configuration of etcd-monitor, and

@@ -18,9 +18,9 @@ import (
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // etcdctlName is the name under which this program acts as etcdctl: as a child

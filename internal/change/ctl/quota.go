@@ -6,9 +6,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
 )
 
 // withQuota adds --db-quota-bytes to a command that needs the members' quota.

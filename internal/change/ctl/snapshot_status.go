@@ -13,7 +13,7 @@ import (
 	"github.com/olekukonko/tablewriter/tw"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
 const snapshotStatusHelp = "Print the hash, revision, number of keys, size and storage version of a backup, as etcdutl does. " +
