@@ -24,8 +24,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
 )
 
 const defaultListen = ":8080"

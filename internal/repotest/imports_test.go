@@ -43,7 +43,7 @@ var layers = []struct {
 	{"bundle", []string{"internal/show/bundle"}},
 	{"lost data", []string{"internal/change/recovery", "internal/change/undelete"}},
 	{"remedies and ctl", []string{"internal/change/remedy", "internal/change/ctl"}},
-	{"server", []string{"internal/run/httpserver"}},
+	{"server", []string{"internal/httpserver"}},
 	{"web pages", []string{"internal/show/api/page"}},
 	{"API", []string{"internal/show/api"}},
 	{"app", []string{"internal/run/app"}},
@@ -104,7 +104,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/prometheus", packages: "internal/base/promql", instead: "internal/base/promql"},
-	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/run/httpserver cmd/etcd-monitor", instead: "internal/run/httpserver"},
+	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/httpserver cmd/etcd-monitor", instead: "internal/httpserver"},
 	{library: "github.com/prometheus/alertmanager", packages: "rules internal/judge/wiring", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/show/alert", instead: "internal/show/alert"},
 	{library: "github.com/yuin/goldmark", packages: "internal/show/api/page", instead: "the page, which shows runbooks"},
@@ -115,10 +115,10 @@ var owners = []owner{
 	{library: "github.com/klauspost/compress", packages: "internal/keep/backup internal/base/compress internal/collect/etcdlog", instead: "backup.FindDatabase or compress.Coding"},
 	{library: "github.com/go-json-experiment/json", packages: "internal/collect/etcdlog", instead: "encoding/json"},
 	{library: "k8s.io", packages: "api/etcd/v1alpha1 internal/run/operator cmd/etcd-monitor-operator", instead: "the configuration that an operator writes"},
-	{library: "github.com/coreos/go-oidc", packages: "internal/run/httpserver", instead: "internal/run/httpserver"},
+	{library: "github.com/coreos/go-oidc", packages: "internal/httpserver", instead: "internal/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
 	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator rules internal/judge/wiring tools/mutate", instead: "what internal/config offers"},
-	{library: "go.yaml.in/yaml/v2", packages: "internal/run/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
+	{library: "go.yaml.in/yaml/v2", packages: "internal/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
 	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/collect/diskbench", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},
 }

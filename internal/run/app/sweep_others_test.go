@@ -21,7 +21,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 	"golang.org/x/net/dns/dnsmessage"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
@@ -132,18 +132,18 @@ func sweepProviderRows() []sweepRow {
 	accepted := sweepTexts{"answer": "^(200|302)"}
 
 	return []sweepRow{{
-		kind: "/.well-known/openid-configuration", sites: []string{"internal/run/httpserver/issuer.go oidc.NewProvider", "internal/run/httpserver/issuer.go webclient.New"},
+		kind: "/.well-known/openid-configuration", sites: []string{"internal/httpserver/issuer.go oidc.NewProvider", "internal/httpserver/issuer.go webclient.New"},
 		setUp: sweepProvider, act: bearer, told: accepted, faults: webFaults(nil, loggedAs(outage, "^503")),
 	}, {
-		kind: "/keys", sites: []string{"internal/run/httpserver/issuer.go oidc.NewRemoteKeySet"},
+		kind: "/keys", sites: []string{"internal/httpserver/issuer.go oidc.NewRemoteKeySet"},
 		setUp: sweepProvider, act: bearer, told: accepted,
 		// The library takes any JSON for a set without keys, and then the token is rejected.
 		faults: webFaults(func(f fake.WebFault) bool { return f.JSON }, loggedAs(outage, "^503")),
 	}, {
-		kind: "/token", sites: []string{"internal/run/httpserver/login.go Exchange"},
+		kind: "/token", sites: []string{"internal/httpserver/login.go Exchange"},
 		setUp: sweepProvider, act: sweepLogin, told: accepted, faults: webFaults(nil, loggedAs(outage+"|request failed", "^[45]03")),
 	}, {
-		kind: "/introspect", sites: []string{"internal/run/httpserver/introspection.go http.NewRequestWithContext"},
+		kind: "/introspect", sites: []string{"internal/httpserver/introspection.go http.NewRequestWithContext"},
 		setUp: func(l *sweepLab) string {
 			l.routes["/introspect"] = answering(`{"active": true, "aud": "monitor", "sub": "ada"}`)
 			return fmt.Sprintf("api: {auth: {introspection: {url: %s/introspect, client_id: monitor, audience: monitor, client_secret_file: %s}}}",

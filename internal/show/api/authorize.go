@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // WebhookPath is where Alertmanager sends alerts, below the prefix.

@@ -5,7 +5,7 @@ import (
 	"net/http/pprof"
 	"strconv"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // profiles returns the routes of Go's profiler, if it is enabled. Its handlers extend the write

@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // belowPrefix serves routes below the prefix. Other paths, which worked before there was a

@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // UniformErrors returns a wrapper for the whole server. On the paths of the API, it gives the

@@ -10,7 +10,7 @@ import (
 	"path"
 	"sync"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // assets are the files that pages load. Third-party files keep their names, with

@@ -14,7 +14,7 @@ import (
 	"github.com/yuin/goldmark/util"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
-	"github.com/etcd-monitor/etcd-monitor/internal/run/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
 // runbookLinks turns links between the files into links between the pages.
