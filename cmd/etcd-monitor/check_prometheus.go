@@ -12,13 +12,13 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
+	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 )
 
 // checkPrometheus asks a running Prometheus whether our alerts can fire and reach a receiver.
 type checkPrometheus struct {
 	settings *settings
-	options  wiring.Options
+	options  promcheck.Options
 	format   string
 	timeout  time.Duration
 }
@@ -35,8 +35,8 @@ func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
 	cmd.Arg("URL", "URL of the server, without /api/v1.").Required().StringVar(&c.options.Prometheus.URL)
 	cli.SetFlag(cmd, &c.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
 	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout of the whole check.", cli.Duration(time.Second)).NoEnvar()
-	cmd.Flag("allow-unchecked", "Do not exit with 5 if this cannot be checked: one of "+strings.Join(wiring.Subjects, ", ")+
-		". Can be repeated.").PlaceHolder("SUBJECT").NoEnvar().EnumsVar(&c.options.AllowUnchecked, wiring.Subjects...)
+	cmd.Flag("allow-unchecked", "Do not exit with 5 if this cannot be checked: one of "+strings.Join(promcheck.Subjects, ", ")+
+		". Can be repeated.").PlaceHolder("SUBJECT").NoEnvar().EnumsVar(&c.options.AllowUnchecked, promcheck.Subjects...)
 	addServerFlags(cmd, "Prometheus", &c.options.Prometheus)
 
 	cmd.Flag("alertmanager.url", "Also check the routes and inhibition rules of this Alertmanager.").
@@ -46,7 +46,7 @@ func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
 }
 
 // addServerFlags adds the flags for TLS and the login, which begin with the name of the program.
-func addServerFlags(cmd *kingpin.CmdClause, program string, s *wiring.Server) {
+func addServerFlags(cmd *kingpin.CmdClause, program string, s *promcheck.Server) {
 	flag := func(name, value, help string) *kingpin.FlagClause {
 		return cmd.Flag(strings.ToLower(program)+"."+name, fmt.Sprintf(help, program)).PlaceHolder(value).NoEnvar()
 	}
@@ -61,7 +61,7 @@ func addServerFlags(cmd *kingpin.CmdClause, program string, s *wiring.Server) {
 }
 
 // checkServer rejects flags of a server that contradict each other, and warns of those without an effect.
-func (c *checkPrometheus) checkServer(stderr io.Writer, name string, s wiring.Server) error {
+func (c *checkPrometheus) checkServer(stderr io.Writer, name string, s promcheck.Server) error {
 	if err := s.Validate(); err != nil {
 		return cli.UsageError(fmt.Errorf("%s: %w", name, err))
 	}
@@ -80,7 +80,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 	}
 	if c.options.Alertmanager.URL == "" {
 		c.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "alertmanager.*", Why: "it needs --alertmanager.url"})
-		c.options.Alertmanager = wiring.Server{}
+		c.options.Alertmanager = promcheck.Server{}
 	} else if err := c.checkServer(stderr, "alertmanager", c.options.Alertmanager); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 
 	limited, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("no answer within the --timeout of %s", c.timeout))
 	defer cancel()
-	report, err := wiring.Check(limited, c.options)
+	report, err := promcheck.Check(limited, c.options)
 	if ctx.Err() != nil {
 		return cli.Interrupted(ctx, errors.New("interrupted"))
 	}
@@ -119,7 +119,7 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 	return nil
 }
 
-func (c *checkPrometheus) print(stdout io.Writer, report *wiring.Report) error {
+func (c *checkPrometheus) print(stdout io.Writer, report *promcheck.Report) error {
 	if c.format == "text" {
 		_, err := io.WriteString(stdout, report.Text())
 		return err

@@ -23,8 +23,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -203,7 +203,7 @@ func TestPromiseOfJSON(t *testing.T) {
 		maps.Copy(fields, printed)
 	}
 	fields.AddJSON("explain", logs.Report{})
-	fields.AddJSON("check prometheus", wiring.Report{})
+	fields.AddJSON("check prometheus", promcheck.Report{})
 	promise.Check(t, "json", fields)
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/wiring"
+	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 )
 
 //go:embed settings.tmpl
@@ -24,7 +24,7 @@ var settingsFiles = []string{
 }
 
 func (b Bundle) settings() ([]File, error) {
-	series, err := wiring.Series(b.sets()...)
+	series, err := promcheck.Series(b.sets()...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,56 @@
+package promcheck
+
+// Code names a kind of finding. Scripts rely on it, so a released one never changes.
+type Code string
+
+// Each has a row in docs/check-prometheus.md, in this order.
+const (
+	codeReloadFailed       Code = "reload_failed"
+	codeVersionUnsupported Code = "version_unsupported"
+	codeScrapeInterval     Code = "scrape_interval"
+	codeScrapeTimeout      Code = "scrape_timeout"
+	codeScrapeLimit        Code = "scrape_limit"
+	codeEvaluationInterval Code = "evaluation_interval"
+
+	codeTargetDown  Code = "target_down"
+	codeTargetEmpty Code = "target_empty"
+
+	codeNoRules              Code = "no_rules"
+	codeSetUnused            Code = "set_unused"
+	codeRulesMissing         Code = "rules_missing"
+	codeRulesFailing         Code = "rules_failing"
+	codeRulesDuplicated      Code = "rules_duplicated"
+	codeRulesOutdated        Code = "rules_outdated"
+	codeRulesOtherSettings   Code = "rules_other_settings"
+	codeClusterNotCovered    Code = "cluster_not_covered"
+	codeNoQuota              Code = "no_quota"
+	codeExporterTakenForEtcd Code = "exporter_taken_for_etcd"
+
+	codeNoSeries           Code = "no_series"
+	codeClusterUnreachable Code = "cluster_unreachable"
+	codeSeriesMissing      Code = "series_missing"
+	codeSeriesUneven       Code = "series_uneven"
+
+	codeNamesDiffer Code = "names_differ"
+	codeNamesAlike  Code = "names_alike"
+
+	codeExternalLabelHidden Code = "external_label_hidden"
+	codeKeptLabelMissing    Code = "kept_label_missing"
+	codeClusterLabelMissing Code = "cluster_label_missing"
+	codeLabelReplaced       Code = "label_replaced"
+	codeAlertsAlike         Code = "alerts_alike"
+
+	codeNoAlertmanager    Code = "no_alertmanager"
+	codeAlertsNotArriving Code = "alerts_not_arriving"
+
+	codeAlertsReachNobody        Code = "alerts_reach_nobody"
+	codePagesMutedAtTimes        Code = "pages_muted_at_times"
+	codeHelperAlertsSent         Code = "helper_alerts_sent"
+	codeWatchdogLost             Code = "watchdog_lost"
+	codeInhibitionsMutePages     Code = "inhibitions_mute_pages"
+	codeAlertsAlwaysMuted        Code = "alerts_always_muted"
+	codeInhibitionsCrossClusters Code = "inhibitions_cross_clusters"
+	codeInhibitionsByOthers      Code = "inhibitions_by_others"
+	codeInhibitionsMissing       Code = "inhibitions_missing"
+	codeAlertsSilenced           Code = "alerts_silenced"
+)

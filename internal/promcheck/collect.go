@@ -1,0 +1,191 @@
+// Package promcheck knows which series the rules and dashboards need, and finds out whether a running
+// Prometheus has them, evaluates the rules, and gets their alerts to a receiver.
+//
+// collect*.go asks the servers, judge*.go turns their answers into a Report, and text.go prints it.
+package promcheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// Options say what to check.
+type Options struct {
+	Prometheus   Server
+	Alertmanager Server // without a URL, routes are not checked
+	Site         promql.Site
+	// Watchdog says that the dead man's switch has a receiver, so that it must be loaded even if no other helper alert is.
+	Watchdog bool
+	// AllowUnchecked has those of Subjects that do not make the health unknown if they cannot be checked.
+	AllowUnchecked []string
+}
+
+// Check reads from the servers, and changes nothing. It fails if Prometheus does not answer the first
+// query. Later failures are in the report.
+func Check(ctx context.Context, o Options) (Report, error) {
+	f, err := newFacts(o.Site)
+	if err != nil {
+		return Report{}, err
+	}
+
+	f.watchdog = o.Watchdog
+	if err := f.collect(ctx, o); err != nil {
+		return Report{}, err
+	}
+	return judge(f, o.AllowUnchecked), nil
+}
+
+// newFacts returns what is known without a server.
+func newFacts(site promql.Site) (*facts, error) {
+	f := &facts{site: site}
+	for _, name := range rules.Names {
+		set, err := readSet(name, site)
+		if err != nil {
+			return nil, err
+		}
+		f.sets = append(f.sets, &setFacts{ruleSet: set, present: map[string][]sample{}})
+	}
+
+	delivery, err := rules.Alertmanager(config.Alerts{}, rules.DeliveryOptions{Site: site})
+	if err != nil {
+		return nil, err
+	}
+	ours, err := parseRouting(string(delivery.Config))
+	f.inhibitions = ours.Inhibitions
+	return f, err
+}
+
+func (f *facts) collect(ctx context.Context, o Options) error {
+	c, err := o.Prometheus.client()
+	if err != nil {
+		return err
+	}
+	defer c.http.CloseIdleConnections()
+	alertmanager, err := o.Alertmanager.client()
+	if err != nil {
+		return err
+	}
+	defer alertmanager.http.CloseIdleConnections()
+
+	p := &prometheus{client: c, site: f.site}
+	if err := p.stopClock(ctx); err != nil {
+		return fmt.Errorf("%s: %w", c.base, err)
+	}
+	f.now = p.now
+	f.prometheus = p.state(ctx)
+	f.rules, f.settings = answerOf(p.rules(ctx)), answerOf(p.settings(ctx))
+	f.alertmanagers = answerOf(p.alertmanagers(ctx))
+
+	for _, set := range f.sets {
+		set.err = p.series(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
+	}
+	f.up = answerOf(p.up(ctx, f.sets))
+
+	if o.Alertmanager.URL != "" {
+		f.collectAlertmanager(ctx, alertmanager, p)
+	}
+
+	// This is the largest response, so it must not use up the time of the others.
+	f.targets = answerOf(p.targets(ctx))
+	return nil
+}
+
+// prometheus reads from a server with the API of Prometheus.
+type prometheus struct {
+	*client
+
+	site promql.Site
+	// now is the time of all queries, so that a target that goes down meanwhile does not seem to lack series.
+	now time.Time
+}
+
+func (p *prometheus) stopClock(ctx context.Context) error {
+	now, err := p.query(ctx, "vector(time())")
+	switch {
+	case errors.Is(err, errNoEndpoint):
+		return fmt.Errorf("%w: the URL must end before /api/v1, as in /prometheus for Mimir", err)
+	case err != nil:
+		return err
+	case len(now) != 1:
+		return errors.New("the server does not evaluate queries")
+	}
+	p.now = time.UnixMilli(int64(now[0].Value * 1000))
+	return nil
+}
+
+func (p *prometheus) query(ctx context.Context, query string) ([]sample, error) {
+	parameters := url.Values{"query": {query}}
+	if !p.now.IsZero() {
+		parameters.Set("time", strconv.FormatFloat(float64(p.now.UnixMilli())/1000, 'f', 3, 64))
+	}
+	var data struct {
+		ResultType string
+		Result     []sample
+	}
+	if err := p.api(ctx, "/api/v1/query", parameters, &data); err != nil {
+		return nil, err
+	}
+	if data.ResultType != "vector" {
+		return nil, errors.New("/api/v1/query: the result is not a vector")
+	}
+	return data.Result, nil
+}
+
+func (p *prometheus) rules(ctx context.Context) ([]loadedRule, error) {
+	var data struct {
+		Groups []struct {
+			Name, File string
+			Interval   float64 // in seconds
+			Rules      []loadedRule
+		}
+	}
+	if err := p.api(ctx, "/api/v1/rules", url.Values{"exclude_alerts": {"true"}}, &data); err != nil {
+		return nil, err
+	}
+
+	var all []loadedRule
+	for _, group := range data.Groups {
+		for _, r := range group.Rules {
+			r.group, r.file = group.Name, group.File
+			r.interval = model.Duration(group.Interval * float64(time.Second))
+			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+func (p *prometheus) settings(ctx context.Context) (settings, error) {
+	var data struct{ YAML string }
+	if err := p.api(ctx, "/api/v1/status/config", nil, &data); err != nil {
+		return settings{}, err
+	}
+	return parseSettings(data.YAML)
+}
+
+func (p *prometheus) alertmanagers(ctx context.Context) ([]string, error) {
+	var data struct{ ActiveAlertmanagers []struct{ URL string } }
+	err := p.api(ctx, "/api/v1/alertmanagers", nil, &data)
+
+	var urls []string
+	for _, a := range data.ActiveAlertmanagers {
+		urls = append(urls, foreign(a.URL))
+	}
+	return urls, err
+}
+
+func (p *prometheus) targets(ctx context.Context) ([]target, error) {
+	var data struct{ ActiveTargets []target }
+	err := p.api(ctx, "/api/v1/targets", url.Values{"state": {"active"}}, &data)
+	return data.ActiveTargets, err
+}

@@ -1,0 +1,173 @@
+package promcheck
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// parallelQueries leaves most of the 20 that Prometheus runs by default (--query.max-concurrency) to its rules.
+const parallelQueries = 4
+
+// queries has the text of each query by the place for its result.
+type queries map[*[]sample]string
+
+// ask runs the queries until one fails.
+func (p *prometheus) ask(ctx context.Context, all queries) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+
+	var running sync.WaitGroup
+	slots := make(chan struct{}, parallelQueries)
+	for into, query := range all {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			result, err := p.query(ctx, query)
+			if err != nil {
+				fail(err)
+			}
+			*into = result
+		})
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// series finds the clusters of a set, and then asks which of their targets have each input.
+func (p *prometheus) series(ctx context.Context, set *setFacts, loaded bool) (err error) {
+	if !loaded {
+		records := filter(slices.Collect(maps.Keys(set.writers)), func(name string) bool { return name != alerts })
+		set.recorded, err = p.query(ctx, "group by (__name__) ({"+oneOf(nameLabel, records)+"})")
+		// Nearly every site has API servers, with many series, but few use that set.
+		if err != nil || set.name == rules.APIServer && len(set.recorded) == 0 {
+			return err
+		}
+	}
+
+	for _, name := range witnesses[set.name] {
+		found, err := p.query(ctx, p.witnessQuery(set.name, name))
+		if err != nil {
+			return err
+		}
+		set.witnesses = append(set.witnesses, found...)
+	}
+	if len(set.witnesses) == 0 {
+		return nil
+	}
+	return p.inputs(ctx, set)
+}
+
+func (p *prometheus) witnessQuery(set, name string) string {
+	switch set {
+	case rules.Native:
+		// Programs that only link etcd's packages, such as its proxy, export these gauges as 0.
+		return selector(name, p.site.Selector) + " > 0"
+	case rules.APIServer:
+		return p.byTarget(name)
+	}
+	return name
+}
+
+func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
+	// Metrics such as process_open_fds are read only in the jobs of the set, as every program has them.
+	all, scope := queries{}, []string{oneOf("job", valuesOf("job", set.witnesses))}
+	switch set.name {
+	case rules.Exporter:
+		all[&set.starts] = memberStart
+	case rules.Native:
+		scope = append(scope, p.site.Selector)
+		all[&set.starts] = selector(serverStart, scope...)
+		// Right after an election, the last scrapes may show both the old leader and the new one.
+		all[&set.leaders] = fmt.Sprintf("%[1]s and min_over_time(%[1]s[5m]) == 1", selector(serverIsLeader, scope...))
+	}
+
+	results := make([][]sample, len(set.inputs))
+	for i, input := range set.inputs {
+		matchers := []string{oneOfMany(input)}
+		if !hasPrefix(input, exporterPrefix, "push_") { // These may come through a Pushgateway.
+			matchers = append(matchers, scope...)
+		}
+		all[&results[i]] = p.byTarget(selector(input, matchers...))
+	}
+
+	err := p.ask(ctx, all)
+	for i, input := range set.inputs {
+		set.present[input] = results[i]
+	}
+	return err
+}
+
+// oneOfMany returns a matcher that spares the server most series of a large metric, or "".
+func oneOfMany(input string) string {
+	switch {
+	case strings.HasSuffix(input, "_bucket"):
+		return `le="+Inf"`
+	case input == "grpc_server_handled_total":
+		return `grpc_code="OK"`
+	}
+	return ""
+}
+
+func (p *prometheus) byTarget(selector string) string {
+	return fmt.Sprintf("count by (%s, job, instance, server_version) (%s)", strings.Join(p.site.Identity(), ", "), selector)
+}
+
+// noCompanion leaves out the jobs of programs that are only named after etcd.
+const noCompanion = `job!~".*etcd.*(operator|backup|defrag|druid).*"`
+
+// up asks for the targets that may be ours. Every server has the series `up`, unlike the list of targets.
+func (p *prometheus) up(ctx context.Context, sets []*setFacts) (up upSeries, err error) {
+	const seen = "group by (job, instance) (last_over_time(%s[1d]) or last_over_time(%s[1d]))"
+	all := queries{
+		&up.seen:    fmt.Sprintf(seen, buildInfo, selector(serverID, p.site.Selector)),
+		&up.guessed: selector("up", promql.Guess, noCompanion) + ` or up{instance=~".*:(2379|2381)"}`,
+	}
+	if p.site.Selector != "" {
+		all[&up.selected], all[&up.guessed] = selector("up", p.site.Selector), `up{job=~".*etcd.monitor.*"}`
+	}
+	if err := p.ask(ctx, all); err != nil {
+		return upSeries{}, err
+	}
+
+	for _, set := range sets {
+		up.seen = append(up.seen, set.witnesses...)
+	}
+	if len(up.seen) > 0 {
+		up.ofJobs, err = p.query(ctx, selector("up", oneOf("job", valuesOf("job", up.seen))))
+	}
+	return up, err
+}
+
+// selector returns a name with those matchers that are not empty.
+func selector(name string, matchers ...string) string {
+	if matchers = filter(matchers, func(m string) bool { return m != "" }); len(matchers) > 0 {
+		return name + "{" + strings.Join(matchers, ",") + "}"
+	}
+	return name
+}
+
+// oneOf returns a matcher for exactly these values.
+func oneOf(label string, values []string) string {
+	var quoted []string
+	for _, value := range unique(values) {
+		quoted = append(quoted, regexp.QuoteMeta(value))
+	}
+	return fmt.Sprintf("%s=~%q", label, strings.Join(quoted, "|"))
+}
+
+// valuesOf returns the different values of a label, with "" if a sample lacks it.
+func valuesOf(label string, samples []sample) []string {
+	var values []string
+	for _, s := range samples {
+		values = append(values, s.Labels[label])
+	}
+	return unique(values)
+}

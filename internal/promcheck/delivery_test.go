@@ -1,0 +1,274 @@
+package promcheck
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+const (
+	stackInhibitions = `
+- {source_matchers: [severity = critical], target_matchers: [severity =~ warning|info], equal: [namespace, alertname]}
+- {source_matchers: [severity = warning], target_matchers: [severity = info], equal: [namespace, alertname]}
+- {source_matchers: [alertname = InfoInhibitor], target_matchers: [severity = info], equal: [namespace]}
+- {target_matchers: [alertname = InfoInhibitor]}`
+
+	someTimes = `
+time_intervals:
+- {name: night, time_intervals: [{times: [{start_time: "00:00", end_time: "06:00"}]}]}
+- {name: december, time_intervals: [{months: [december]}]}
+- {name: past, time_intervals: [{years: ["2001"]}]}
+mute_time_intervals: [{name: ever, time_intervals: [{weekdays: ["sunday:saturday"]}]}]
+`
+)
+
+func inTurn(changes ...func(*facts)) func(*facts) {
+	return func(f *facts) {
+		for _, change := range changes {
+			change(f)
+		}
+	}
+}
+
+// routedFirst puts routes before the one that discards the helper alerts.
+func routedFirst(routes string) func(*facts) {
+	return func(f *facts) {
+		f.route("{receiver: pager, routes: [" + routes + ", {receiver: nobody, matchers: [severity=none]}]}" + someTimes)
+	}
+}
+
+func inhibited(list string) func(*facts) {
+	return func(f *facts) {
+		f.routing.value.Inhibitions = nil
+		f.routing.err = parseYAML(list, &f.routing.value.Inhibitions)
+	}
+}
+
+func relabelled(step string) func(*facts) {
+	return func(f *facts) { f.alerting("{alert_relabel_configs: [" + step + "]}") }
+}
+
+func foreignRule(name, query string) func(*facts) {
+	return func(f *facts) { f.rules.value = append(f.rules.value, loadedRule{Name: name, Query: query}) }
+}
+
+func addBilling(f *facts) { f.scrape(ofExporter, labels{"cluster": "billing"}, "b", 100) }
+
+func noRules(f *facts) { f.rules.value = nil }
+
+// release loads the exporter's rules for one cluster, as the chart does.
+func release(namespace, name string) func(*facts) {
+	return func(f *facts) {
+		first := len(f.rules.value)
+		f.load(ofExporter, nil)
+		for i, r := range f.sets[ofExporter].rules {
+			l := &f.rules.value[first+i]
+			l.Query = strings.ReplaceAll(l.Query, clusterUp+"[", fmt.Sprintf(`%s{cluster=~"|%s"}[`, clusterUp, name))
+			if r.Alert != "" {
+				l.Labels = with(l.Labels, labels{"namespace": namespace, releaseLabel: namespace + "/" + name})
+			}
+		}
+	}
+}
+
+func TestJudgeRoutes(t *testing.T) {
+	const nobody, sent, atTimes = "alerts_reach_nobody", "helper_alerts_sent", "pages_muted_at_times"
+	const page, watchdog = "{matchers: [severity=critical], ", "{matchers: [alertname=EtcdMonitorWatchdog]"
+	lost := func(matcher string) func(*facts) {
+		return routedFirst("{receiver: nobody, matchers: [" + matcher + "]}")
+	}
+	firing := func(f *facts) { f.transit.value.firing = []sample{{Labels: labels{"alertname": "EtcdA"}}} }
+
+	judgeAll(t, []judgeCase{
+		{name: "warnings", codes: nobody, says: "warning: Warnings reach nobody", change: lost("severity=warning")},
+		{name: "info", says: "info: Info alerts reach nobody", change: lost("severity=info")},
+		{name: "the last member", codes: nobody, change: lost("instance=a2")},
+		{name: "one alarm", codes: nobody, says: "nobody: EtcdAlarmActive,", change: lost("alarm=CORRUPT")},
+		{name: "one operation", codes: nobody, says: "nobody: EtcdLatencySLOBurn.", change: lost("op=write")},
+		{name: "a helper with the kind of a page", codes: sent, says: "EtcdFaultKnown", change: routedFirst("{match: {kind: quorum_lost}}")},
+		{name: "the watchdog continues", codes: sent, change: func(f *facts) {
+			f.dropHelpers(rules.WatchdogAlert)
+			f.route("{receiver: pager, routes: [" + watchdog + ", continue: true}, {}]}")
+		}},
+		{
+			name: "the watchdog comes too late", codes: "watchdog_lost",
+			change: routedFirst("{receiver: nobody, matchers: [severity=none]}, " + watchdog + "}"),
+		},
+
+		{name: "the watchdog is muted", codes: "watchdog_lost", change: inTurn(
+			routedFirst(watchdog+"}"), inhibited("[{source_matchers: [severity=critical], target_matchers: [severity=none]}]"))},
+		{name: "pages go to another Alertmanager", codes: "alert-labels?", change: func(f *facts) {
+			f.alertmanagerURL = "http://a"
+			f.alerting(`{alertmanagers: [{}, {static_configs: [{targets: [a]}],
+  alert_relabel_configs: [{source_labels: [severity], regex: critical, action: drop}]}]}`)
+		}},
+
+		{name: "not at night", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [night]}")},
+		{name: "not in December", codes: atTimes, change: routedFirst(page + "mute_time_intervals: [december]}")},
+		{name: "never", codes: nobody, change: routedFirst(page + "active_time_intervals: [past]}")},
+		{name: "warnings by day", change: routedFirst("{matchers: [severity=warning], mute_time_intervals: [night]}")},
+		{
+			name:   "two shifts",
+			change: routedFirst(page + "mute_time_intervals: [night], continue: true}, " + page + "active_time_intervals: [night]}"),
+		},
+		{name: "an unknown zone", codes: "routes?", change: func(f *facts) {
+			f.dropHelpers()
+			f.route("{receiver: pager, routes: [{mute_time_intervals: [a]}]}\ntime_intervals: [{name: a, time_intervals: [{location: Moon}]}]")
+		}},
+
+		{name: "not arriving", codes: "alerts_not_arriving", change: firing},
+		{name: "not sent", change: inTurn(firing, relabelled("{source_labels: [alertname], regex: EtcdA, action: drop}"))},
+		{name: "arriving", change: inTurn(firing, func(f *facts) {
+			f.transit.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA"}}}
+		})},
+	})
+}
+
+func TestJudgeMuting(t *testing.T) {
+	const cross, others = "inhibitions_cross_clusters", "inhibitions_by_others"
+	stack, inhibitor, forInfo := inhibited(stackInhibitions), foreignRule(infoInhibitor, alerts), routedFirst("{match: {severity: info}}")
+	ofWarnings := func(source, equal string) func(*facts) {
+		return inhibited(fmt.Sprintf("[{source_matchers: [%s], target_matchers: [severity=warning], equal: [%s]}]", source, equal))
+	}
+	ofPages := inhibited("[{source_matchers: [alertname=A], target_matchers: [severity=critical], equal: [node]}]")
+	fires := func(alert labels) func(*facts) {
+		return func(f *facts) { f.others.value = []receivedAlert{{Labels: alert}} }
+	}
+
+	judgeAll(t, []judgeCase{
+		{name: "ours, with one exporter for two clusters", change: func(f *facts) {
+			f.scrape(ofExporter, labels{"cluster": "billing"}, "a", 200)
+		}},
+		{name: "the stack, one cluster", says: "With a second cluster", change: stack},
+		{name: "the stack, two clusters", codes: cross, says: "EtcdDatabaseNearQuota", change: inTurn(stack, addBilling)},
+		{name: "at equal cluster", change: inTurn(ofWarnings("severity=critical", "cluster"), addBilling)},
+		{
+			name: "the cluster is overwritten", codes: "alerts_alike " + cross,
+			change: inTurn(addBilling, relabelled("{target_label: cluster, replacement: eu}")),
+		},
+
+		{name: "InfoInhibitor", says: "info: InfoInhibitor mutes", change: inTurn(stack, inhibitor)},
+		{name: "InfoInhibitor, and a route for info", codes: others, change: inTurn(forInfo, stack, inhibitor)},
+		{name: "InfoInhibitor is off", change: inTurn(forInfo, stack)},
+		{name: "a label that both lack", codes: others, change: ofWarnings("severity=critical", "node")},
+		{name: "a source that may lack a label", says: "not about etcd", change: ofPages},
+		{name: "a source that lacks it", codes: "inhibitions_mute_pages", change: inTurn(ofPages, fires(labels{"alertname": "A"}))},
+		{name: "a source that has it", change: inTurn(ofPages, fires(labels{"alertname": "A", "node": "a"}))},
+		{name: "pages become warnings", change: relabelled("{source_labels: [severity], regex: critical, target_label: severity, replacement: warning}")},
+		{name: "a warning becomes a page", codes: "inhibitions_mute_pages", change: inTurn(
+			relabelled("{source_labels: [alertname], regex: EtcdMemberDown, target_label: severity, replacement: critical}"),
+			inhibited("[{source_matchers: [alertname=A], target_matchers: [alertname=EtcdMemberDown]}]"))},
+		{name: "the cluster under another label", change: inTurn(
+			relabelled("{source_labels: [cluster], target_label: etcd}"), ofWarnings("severity=critical", "etcd"))},
+		{name: "a maintenance", says: "not about etcd", change: ofWarnings("alertname=Maintenance", "")},
+		{name: "a watchdog", codes: "alerts_always_muted", change: inTurn(ofWarnings("alertname=A", "node"), foreignRule("A", "vector(1)"))},
+	})
+}
+
+func TestJudgeReleases(t *testing.T) {
+	first := inTurn(noRules, addBilling, release("a", "prod"), inhibited(stackInhibitions))
+	judgeAll(t, []judgeCase{
+		{name: "each for its own", change: inTurn(first, release("b", "billing"))},
+		{name: "in one namespace", codes: "inhibitions_cross_clusters", change: inTurn(first, release("a", "billing"))},
+		{name: "both for one", codes: "cluster_not_covered rules_duplicated", change: inTurn(first, release("b", "prod"))},
+		{
+			name: "one for all", codes: "inhibitions_cross_clusters rules_duplicated",
+			change: inTurn(first, func(f *facts) { f.load(ofExporter, nil) }),
+		},
+		{
+			name: "one has no receiver", codes: "alerts_reach_nobody", says: ".\n  {cluster=\"billing\"}\n  ->",
+			change: inTurn(first, release("b", "billing"), routedFirst("{receiver: nobody, matchers: [namespace=b]}")),
+		},
+	})
+}
+
+func TestJudgeServers(t *testing.T) {
+	const old = "version_unsupported"
+	scraped := func(interval, timeout string) func(*facts) {
+		return func(f *facts) {
+			f.targets.value[0].ScrapeInterval, f.targets.value[0].ScrapeTimeout = interval, timeout
+		}
+	}
+
+	limited := func(global int, job string, own int) func(*facts) {
+		return func(f *facts) {
+			for i := range f.targets.value {
+				f.targets.value[i].ScrapePool = "ours"
+			}
+			f.settings = answerOf(parseSettings(fmt.Sprintf(`
+global: {evaluation_interval: 1m, label_value_length_limit: %d}
+scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, own)))
+		}
+	}
+
+	judgeAll(t, []judgeCase{
+		{name: "old Prometheus", codes: old, change: func(f *facts) { f.prometheus.version.value = "2.9.2" }},
+		{name: "old Alertmanager", codes: old, change: func(f *facts) { f.alertmanager.version.value = "0.24.0" }},
+		{name: "VictoriaMetrics", codes: "alert-labels?", says: "the version of Prometheus: not reported", change: func(f *facts) {
+			f.prometheus = state{version: answerOf("2.24.0", nil), reloadFailed: answerOf(false, errNoEndpoint)}
+			f.settings.err = errNoEndpoint
+		}},
+		{name: "no answer", codes: "servers?", change: func(f *facts) { f.prometheus.reloadFailed.err = errors.New("timeout") }},
+
+		{name: "the shortest interval", change: scraped("5s", "5s")},
+		{name: "too often", codes: "scrape_interval", says: "DEGRADED", change: scraped("1s", "1s")},
+		{name: "too seldom", codes: "scrape_interval", says: "UNHEALTHY", change: scraped("5m", "10s")},
+		{name: "impatient", codes: "scrape_timeout", change: scraped("15s", "5s")},
+		{name: "short labels", codes: "scrape_limit", change: limited(0, "ours", 200)},
+		{name: "short labels everywhere", codes: "scrape_limit", change: limited(200, "theirs", 1000)},
+		{name: "short labels for others", change: limited(200, "ours", 1000)},
+		{name: "one slow group", codes: "evaluation_interval", change: func(f *facts) {
+			f.loaded("EtcdQuorumLost").interval = model.Duration(3 * time.Minute)
+		}},
+
+		{name: "the mixin", codes: "exporter_taken_for_etcd", change: foreignRule("etcdMembersDown", `up{job=~"ex.*"} == 0`)},
+		{name: "the mixin, for etcd", change: foreignRule("etcdMembersDown", `up{job="native"} == 0 or etcd_server_id`)},
+	})
+}
+
+func TestHealthyFleetFitsOnAScreen(t *testing.T) {
+	t.Parallel()
+	f := healthyFacts(t)
+	routes := "{receiver: nobody, matchers: [severity=~none|info]}"
+	for i := range 8 {
+		name := fmt.Sprint("a-cluster-with-a-long-name-", i)
+		f.scrape(ofExporter, labels{"cluster": name}, fmt.Sprint(i, "-"), 100)
+		routes += fmt.Sprintf(", {match: {cluster: %[1]s}, mute_time_intervals: [%[1]s]}", name)
+	}
+	f.drop(ofExporter, "etcd_monitor_snapshot", "etcd_monitor_census_", "etcd_monitor_remed")
+	f.dropHelpers(rules.WatchdogAlert)
+	inTurn(routedFirst(routes), inhibited("[]"))(f)
+
+	r := judge(f, nil)
+	if text := r.Text(); r.Health != cluster.Healthy || rows(text) > screenRows || !strings.Contains(text, "Info alerts reach nobody") {
+		t.Error(text)
+	}
+}
+
+func TestCodesAreInTheReference(t *testing.T) {
+	t.Parallel()
+	found := func(file, pattern string) (all []string) {
+		text, err := os.ReadFile(file)
+		etcdtest.OK(t, err)
+		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1) {
+			all = append(all, m[1])
+		}
+		return all
+	}
+
+	declared, documented := found("codes.go", `Code = "(\w+)"`), found("../../docs/check-prometheus.md", "\\| `(\\w+_\\w+)` \\|")
+	if len(declared) == 0 || !slices.Equal(declared, documented) {
+		t.Errorf("declared:\n%v\ndocumented:\n%v", declared, documented)
+	}
+}

@@ -1,0 +1,122 @@
+package promcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// judgement is a report in the making.
+type judgement struct {
+	*facts
+
+	report  Report
+	allowed []string
+	// copies has what is loaded for each of our rules.
+	copies map[*rule][]copyOf
+	// broken has the rules that are missing or failing.
+	broken map[*rule]bool
+	// clusters are those of the sets in use.
+	clusters []*scraped
+
+	// destination is the relabelling that is only for the given Alertmanager, or nil.
+	destination *promql.Relabelling
+	// alerts are all that can fire, and delivered those for people whose route has a channel.
+	alerts, delivered []possibleAlert
+}
+
+// judge returns what follows from the facts. It makes no request and reads no clock.
+func judge(f *facts, allowUnchecked []string) Report { return judged(f, allowUnchecked).report }
+
+func judged(f *facts, allowUnchecked []string) *judgement {
+	j := &judgement{facts: f, allowed: allowUnchecked, copies: map[*rule][]copyOf{}, broken: map[*rule]bool{}}
+	j.report = Report{
+		Findings: []Finding{}, NotChecked: []Unchecked{}, Targets: []Target{},
+		Rules: []RuleCount{}, Clusters: []Cluster{}, Routes: []Route{}, OtherRoutes: []Route{},
+	}
+
+	// Causes come before their consequences, and findings of one severity stay in this order.
+	j.judgeServers()
+	j.judgeIntervals()
+	j.judgeTargets()
+	for _, set := range j.judgeRules() {
+		j.judgeSeries(set)
+	}
+	j.judgeCoverage()
+	j.judgeLabels()
+	j.judgeNames()
+	j.judgeForeignRules()
+	j.judgeDelivery()
+
+	j.report.conclude()
+	return j
+}
+
+// find adds a finding about the items. Equal findings become one, so that a fleet fits on a screen.
+func (j *judgement) find(f Finding, items ...string) {
+	all := &j.report.Findings
+	i := slices.IndexFunc(*all, func(other Finding) bool { return other.Text == f.Text && other.Severity == f.Severity })
+	if i < 0 {
+		i, *all = len(*all), append(*all, f)
+	}
+	(*all)[i].Items = append((*all)[i].Items, items...)
+}
+
+func (j *judgement) skip(subject, format string, args ...any) {
+	j.note(Unchecked{Subject: subject, Reason: fmt.Sprintf(format, args...)})
+}
+
+func (j *judgement) note(u Unchecked) {
+	u.Reason = foreign(u.Reason)
+	u.Allowed = u.Allowed || slices.Contains(j.allowed, u.Subject)
+	if !slices.Contains(j.report.NotChecked, u) {
+		j.report.NotChecked = append(j.report.NotChecked, u)
+	}
+}
+
+func criticalIf(condition bool) cluster.Severity {
+	if condition {
+		return cluster.Critical
+	}
+	return cluster.Warning
+}
+
+// conclude orders the findings, and sets the health and the summary.
+func (r *Report) conclude() {
+	for i, f := range r.Findings {
+		r.Findings[i].Items = unique(f.Items)
+	}
+	critical, warnings := r.findings(cluster.Critical), r.findings(cluster.Warning)
+	r.Findings = append(append(critical, warnings...), r.findings(Info)...)
+
+	switch {
+	case len(critical) > 0:
+		r.Health = cluster.Unhealthy
+	case slices.ContainsFunc(r.NotChecked, func(u Unchecked) bool { return !u.Allowed }):
+		r.Health = cluster.HealthUnknown
+	case len(warnings) > 0:
+		r.Health = cluster.Degraded
+	default:
+		r.Health = cluster.Healthy
+	}
+
+	r.Summary = "No problem found."
+	if n := len(critical) + len(warnings); n > 0 {
+		r.Summary = fmt.Sprintf("%s found, %d critical.", display.Count(n, "problem"), len(critical))
+	}
+	var subjects []string
+	for _, u := range r.NotChecked {
+		subjects = append(subjects, u.Subject)
+	}
+	if len(subjects) > 0 {
+		r.Summary += " Not checked: " + strings.Join(unique(subjects), ", ") + "."
+	}
+}
+
+func (r *Report) findings(severity cluster.Severity) []Finding {
+	return filter(r.Findings, func(f Finding) bool { return f.Severity == severity })
+}

@@ -1,0 +1,240 @@
+package promcheck
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// judgeDelivery follows every alert from Prometheus to its receivers.
+func (j *judgement) judgeDelivery() {
+	j.report.Alertmanagers = unique(slices.Clone(j.alertmanagers.value))
+	elsewhere := len(j.report.Rules) == 0 && slices.ContainsFunc(j.sets, func(s *setFacts) bool { return len(s.recorded) > 0 })
+	switch {
+	case j.alertmanagers.err != nil:
+		j.skip(subjectAlertmanagers, "whether alerts are sent to any: %v", j.alertmanagers.err)
+	case elsewhere:
+		j.skip(subjectAlertmanagers, "whether alerts are sent to any: another server may evaluate the rules")
+	case len(j.alertmanagers.value) == 0:
+		j.find(Finding{
+			Code: codeNoAlertmanager, Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
+			Advice: "Add one to `alerting.alertmanagers`, or repair its discovery.",
+		})
+	}
+
+	switch {
+	case j.routing == nil:
+		j.note(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not given", Allowed: true})
+	case j.routing.err != nil:
+		j.skip(subjectRoutes, "%v", j.routing.err)
+	default:
+		j.destination = j.relabellingOfDestination()
+		j.alerts = j.possibleAlerts()
+
+		j.judgeTransit()
+		if slices.ContainsFunc(j.alerts, j.goesElsewhere) {
+			j.skip(subjectAlertLabels, "relabelling sends some alerts only to another Alertmanager; check that one too")
+			j.alerts = slices.DeleteFunc(j.alerts, j.goesElsewhere)
+		}
+		j.judgeMerged()
+		j.judgeRoutes()
+		j.judgeHelpers()
+		j.judgeWatchdog()
+		j.judgeMuting(j.judgeMutedPages())
+		j.judgeSilences()
+		j.judgeMissingInhibitions()
+	}
+}
+
+// relabellingOfDestination returns the relabelling that is only for the given Alertmanager, or nil.
+func (j *judgement) relabellingOfDestination() *promql.Relabelling {
+	all := j.settings.value.Alerting.Alertmanagers
+	if given, err := url.Parse(j.alertmanagerURL); err == nil {
+		if listing := filter(all, func(d destination) bool { return d.lists(given.Host) }); len(listing) > 0 {
+			all = listing
+		}
+	}
+
+	if len(all) == 1 {
+		return all[0].Relabelling
+	}
+	if slices.ContainsFunc(all, func(d destination) bool { return d.Relabelling != nil }) {
+		j.skip(subjectAlertLabels, "the alert_relabel_configs of single Alertmanagers are not applied: "+
+			"--alertmanager.url is not the address of exactly one")
+	}
+	return nil
+}
+
+// judgeTransit finds alerts that fire, but do not arrive. It compares only names, as replicas differ in their labels.
+func (j *judgement) judgeTransit() {
+	if j.transit.err != nil {
+		j.skipUnlessOffered(subjectAlertmanagers, "whether alerts arrive", j.transit.err)
+		return
+	}
+	if slices.ContainsFunc(j.report.NotChecked, func(u Unchecked) bool { return u.Subject == subjectAlertLabels }) {
+		return // Relabelling may drop them on purpose.
+	}
+
+	received := map[string]bool{}
+	for _, a := range j.transit.value.received {
+		received[a.Labels["alertname"]] = true
+	}
+	for _, a := range j.transit.value.firing {
+		if sent, dropped := j.send(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
+			j.find(Finding{
+				Code: codeAlertsNotArriving, Severity: cluster.Critical,
+				Text:   "These alerts fire in Prometheus, but this Alertmanager does not have them.",
+				Advice: "Check that `alerting.alertmanagers` leads to it. The log of Prometheus has the errors of sending.",
+			}, foreign(a.Labels["alertname"]))
+		}
+	}
+}
+
+// judgeMerged finds the clusters whose pages differ only in labels that they lose.
+func (j *judgement) judgeMerged() {
+	owners := map[string]string{}
+	for _, a := range filter(j.sent((*rule).pages), func(a possibleAlert) bool { return a.named }) {
+		key := a.labels.String()
+		if owner, known := owners[key]; known && owner != a.cluster {
+			j.find(Finding{
+				Code: codeAlertsAlike, Severity: cluster.Critical,
+				Text:   "The alerts of these clusters arrive with the same labels, so one hides or resolves the other.",
+				Advice: fmt.Sprintf("Keep `alert_relabel_configs` and the labels of the rules from changing %s.", some(j.site.Identity())),
+			}, owner, a.cluster)
+		}
+		owners[key] = a.cluster
+	}
+}
+
+// way has the alerts of one severity that end at the same receivers, at the same times.
+type way struct {
+	ends   []route
+	alerts []possibleAlert
+}
+
+func (j *judgement) judgeRoutes() {
+	if len(j.clusters) == 0 {
+		j.skip(subjectRoutes, "no cluster is known whose labels an alert could have")
+	}
+
+	for _, severity := range severities {
+		ways := map[string]way{}
+		for _, a := range j.alerts {
+			if a.rule.severity() != severity || a.cluster == "" {
+				continue
+			}
+
+			ends := j.endsOf(a)
+			var key []byte
+			for _, end := range ends {
+				key = fmt.Appendf(key, "%q%q%q", end.Receiver, end.Muted, end.Active)
+			}
+			ways[string(key)] = way{ends: ends, alerts: append(ways[string(key)].alerts, a)}
+		}
+
+		for _, w := range sortedValues(ways) {
+			j.judgeWay(severity, w)
+		}
+	}
+}
+
+func (j *judgement) endsOf(a possibleAlert) []route {
+	if a.dropped {
+		return nil
+	}
+	return j.routing.value.Route.ends(a.labels, "")
+}
+
+func (j *judgement) judgeWay(severity cluster.Severity, w way) {
+	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.ends), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
+	for _, a := range w.alerts {
+		r.Clusters = append(r.Clusters, a.cluster)
+	}
+	r.Clusters = unique(r.Clusters)
+
+	if severity == cluster.Critical {
+		j.report.Routes = append(j.report.Routes, r)
+	} else {
+		j.report.OtherRoutes = append(j.report.OtherRoutes, r)
+	}
+
+	when, err := j.routing.value.coverage(w.ends, j.now)
+	if err != nil {
+		j.skip(subjectRoutes, "%v", err)
+	}
+
+	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
+	switch {
+	case when == never:
+		j.find(Finding{
+			Code: codeAlertsReachNobody, Severity: severity,
+			Text:   fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),
+			Advice: fmt.Sprintf("Get labels such as %s to a receiver with a channel, on a route that is not muted.", labels(r.Example)),
+		}, r.Clusters...)
+		return
+	case when == atTimes && severity == cluster.Critical: // Others can wait until the morning.
+		j.find(Finding{
+			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("At some times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
+			Advice: "Remove `mute_time_intervals` and `active_time_intervals` from their route, or add a route for the other times.",
+		}, r.Clusters...)
+	}
+	j.delivered = append(j.delivered, w.alerts...)
+}
+
+// judgeHelpers finds the loaded alerts of severity none that become messages.
+func (j *judgement) judgeHelpers() {
+	routes := j.routing.value
+	for _, a := range j.sent((*rule).isHelper) {
+		ends := filter(j.endsOf(a), routes.notifies)
+		if a.rule.Alert == rules.WatchdogAlert {
+			ends = filter(ends, func(end route) bool { return !routes.isHeartbeat(end, a.labels) })
+		}
+		if len(ends) == 0 {
+			continue
+		}
+
+		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
+			"If you use " + rules.WatchdogAlert + ", give it a route of its own, and discard it in the routes that follow a `continue`."
+		j.find(Finding{
+			Code: codeHelperAlertsSent, Severity: cluster.Warning, Advice: advice,
+			Text: fmt.Sprintf("Alerts of severity none, which are not meant for people, reach %s.", describe(routes.receivers(ends))),
+		}, a.rule.Alert)
+	}
+}
+
+// judgeWatchdog finds a dead man's switch that has a receiver, but does not always get there.
+func (j *judgement) judgeWatchdog() {
+	routes := j.routing.value
+	if !j.watchdog && !routes.awaitsWatchdog(*routes.Route) {
+		return
+	}
+
+	// One is enough: of several releases of the chart, only some may have a receiver for it.
+	var ends []route
+	all := filter(j.alerts, func(a possibleAlert) bool { return a.rule.Alert == rules.WatchdogAlert })
+	for _, a := range all {
+		ends = append(ends, j.endsOf(a)...)
+	}
+
+	switch when, err := routes.coverage(ends, j.now); {
+	case err != nil:
+		j.skip(subjectRoutes, "%v", err)
+	case len(all) > 0 && when != always:
+		j.find(Finding{
+			Code: codeWatchdogLost, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("%s has a receiver, but goes to %s.", rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
+			Advice: fmt.Sprintf("Give %s a route without time intervals, before those that discard it.", all[0].labels),
+		})
+	case len(all) > 0 && len(filter(all, j.canBeMuted)) == len(all):
+		j.find(Finding{
+			Code: codeWatchdogLost, Severity: cluster.Warning,
+			Text:   rules.WatchdogAlert + " has a receiver, but a silence or an inhibition rule can mute it.",
+			Advice: fmt.Sprintf("Exempt %s from those.", all[0].labels),
+		})
+	}
+}

@@ -1,0 +1,125 @@
+package promcheck
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	match "github.com/prometheus/alertmanager/pkg/labels"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// beside returns the alert of another rule about the same thing.
+func (a possibleAlert) beside(r *rule) possibleAlert {
+	other := possibleAlert{rule: r, labels: maps.Clone(a.labels), open: faultLabels}
+	maps.Copy(other.labels, r.fixed)
+	if r.standsForOthers() {
+		other.open = append([]string{"kind", "fault_severity"}, faultLabels...)
+	}
+	return other
+}
+
+// judgeMutedPages finds the inhibition rules that can mute a critical alert, and returns their positions.
+func (j *judgement) judgeMutedPages() (found []int) {
+	if j.others.err != nil {
+		j.skipUnlessOffered(subjectRoutes, "the alerts of others", j.others.err)
+	}
+
+	pages := filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && a.severity() == cluster.Critical })
+	var items []string
+	for n, i := range j.routing.value.Inhibitions {
+		var muted []string
+		for _, page := range pages {
+			if !slices.Contains(muted, page.rule.Alert) && j.canMute(i, page) {
+				muted = append(muted, page.rule.Alert)
+			}
+		}
+		if len(muted) > 0 {
+			items = append(items, i.item(n, unique(muted)))
+			found = append(found, n)
+		}
+	}
+
+	if len(items) > 0 {
+		j.find(Finding{
+			Code: codeInhibitionsMutePages, Severity: cluster.Critical,
+			Text: display.Count(len(items), "inhibition rule") + " can mute critical alerts. " +
+				"A silenced alert still mutes, so an outage may page nobody.",
+			Advice: "Delete all `inhibit_rules` of etcd-monitor 1.1.0 or earlier, or replace them with those of " +
+				"`etcd-monitor render alertmanager`; with the chart's receivers, upgrade the chart. " +
+				"To a rule of your own, " + exemptAdvice + ".",
+		}, items...)
+	}
+	return found
+}
+
+// item describes the rule at a position, counted from 0, for a finding.
+func (i inhibition) item(position int, muted []string) string {
+	return fmt.Sprintf("rule %2d, for %s: %s", position+1, some(muted), foreign(i.String()))
+}
+
+func (j *judgement) canBeMuted(a possibleAlert) bool {
+	return slices.ContainsFunc(j.silences.value, func(s silence) bool { return matchAll(s.Matchers, a.labels) }) ||
+		slices.ContainsFunc(j.routing.value.Inhibitions, func(i inhibition) bool { return j.canMute(i, a) })
+}
+
+func (j *judgement) canMute(i inhibition, page possibleAlert) bool {
+	if !page.canMatch(i.targets()) {
+		return false
+	}
+	if slices.ContainsFunc(j.others.value, func(a receivedAlert) bool { return i.lets(possibleAlert{labels: a.Labels}, page) }) {
+		return true
+	}
+	return i.foreignAlertCanMute(page) || slices.ContainsFunc(j.sets, func(set *setFacts) bool {
+		return slices.ContainsFunc(set.writers[alerts], func(r *rule) bool { return i.lets(page.beside(r), page) })
+	})
+}
+
+// lets reports whether the rule lets an alert mute a target that it matches.
+func (i inhibition) lets(source, target possibleAlert) bool {
+	differs := func(name string) bool {
+		return source.labels[name] != target.labels[name] && !slices.Contains(source.open, name)
+	}
+	if !source.canMatch(i.sources()) || slices.ContainsFunc(i.Equal, differs) {
+		return false
+	}
+	// Alerts that match both sides do not mute each other.
+	return !source.mustMatch(i.targets()) || !target.mustMatch(i.sources())
+}
+
+// foreignAlertCanMute assumes that the source has the labels in `equal`. Otherwise, a rule for alerts of
+// the same node would count for all alerts that name no node.
+func (i inhibition) foreignAlertCanMute(target possibleAlert) bool {
+	unshared := func(name string) bool { return name == "alertname" || target.labels[name] == "" }
+	shared := filter(i.sources(), func(m *match.Matcher) bool { return slices.Contains(i.Equal, m.Name) })
+	return !slices.ContainsFunc(i.Equal, unshared) && target.canMatch(shared)
+}
+
+// judgeMissingInhibitions only informs, because they save warnings, and no alert needs them.
+func (j *judgement) judgeMissingInhibitions() {
+	theirs := map[string]bool{}
+	for _, i := range j.routing.value.Inhibitions {
+		theirs[i.String()] = true
+	}
+
+	var missing []string
+	for _, i := range filter(j.inhibitions, func(i inhibition) bool { return !theirs[i.String()] }) {
+		missing = append(missing, i.String())
+	}
+
+	f := Finding{
+		Code: codeInhibitionsMissing, Severity: Info,
+		Text: fmt.Sprintf("Alertmanager lacks %d of our %d inhibition rules, which are optional.", len(missing), len(j.inhibitions)),
+		Advice: "For fewer warnings, copy `inhibit_rules` from the output of `etcd-monitor render alertmanager`, " +
+			"rendered with your configuration.",
+	}
+	switch len(missing) {
+	case 0:
+	case len(j.inhibitions):
+		j.find(f)
+	default:
+		j.find(f, missing...)
+	}
+}

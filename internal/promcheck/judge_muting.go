@@ -1,0 +1,217 @@
+package promcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	match "github.com/prometheus/alertmanager/pkg/labels"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+const (
+	// infoInhibitor is the alert of kube-prometheus that fires beside each info alert, unless its namespace has a worse one.
+	infoInhibitor = "InfoInhibitor"
+	exemptAdvice  = "add the target matcher `origin !~ \"exporter|native|apiserver\"`"
+)
+
+// judgeMuting finds the inhibition rules that mute alerts for a reason that has nothing to do with their cluster.
+// reported has the positions of those that mute pages.
+func (j *judgement) judgeMuting(reported []int) {
+	sources := filter(j.alerts, func(a possibleAlert) bool { return a.named && !a.dropped })
+	constant := j.alwaysFiring()
+	several := slices.ContainsFunc(sources, func(a possibleAlert) bool { return a.cluster != sources[0].cluster })
+	separate := fmt.Sprintf("Add %s to `equal`, or %s.", strings.Join(j.site.Identity(), " and "), exemptAdvice)
+
+	for n, i := range j.routing.value.Inhibitions {
+		if slices.Contains(reported, n) {
+			continue
+		}
+		wanted := i.targets()
+		targets := filter(j.delivered, func(a possibleAlert) bool { return a.canMatch(wanted) })
+
+		if muted := i.mutedBy(constant, targets, func(_, _ possibleAlert) bool { return true }); len(muted) > 0 {
+			j.find(Finding{
+				Code: codeAlertsAlwaysMuted, Severity: worst(muted), Advice: "To each rule, " + exemptAdvice + ".",
+				Text: "An alert that always fires mutes these alerts, so they reach nobody.",
+			}, i.item(n, namesOf(muted)))
+			continue
+		}
+
+		var crossed []possibleAlert
+		if several {
+			crossed = i.mutedBy(sources, targets, i.crosses)
+		}
+		if len(crossed) > 0 {
+			j.find(Finding{
+				Code: codeInhibitionsCrossClusters, Severity: criticalIf(worst(crossed) == cluster.Critical), Advice: separate,
+				Text: "Inhibition rules let an alert about one cluster mute alerts about another.",
+			}, i.item(n, namesOf(crossed)))
+			continue
+		}
+
+		found := j.judgeForeignSources(n, i, targets)
+		if found || several || slices.Contains(i.Equal, j.site.Label()) {
+			continue
+		}
+		if muted := i.mutedBy(j.ofSecondCluster(sources), targets, i.crosses); len(muted) > 0 {
+			j.find(Finding{
+				Code: codeInhibitionsCrossClusters, Severity: Info, Advice: separate,
+				Text: "With a second cluster, inhibition rules would let one mute the other.",
+			}, i.item(n, namesOf(muted)))
+		}
+	}
+}
+
+// mutedBy returns those of the rule's targets that one of the sources mutes, if that pair counts.
+func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source, target possibleAlert) bool) []possibleAlert {
+	key := func(a possibleAlert) string {
+		values := make([]string, len(i.Equal))
+		for n, name := range i.Equal {
+			values[n] = a.labels[name]
+		}
+		return strings.Join(values, "\xff")
+	}
+
+	wanted, alike := i.sources(), map[string][]possibleAlert{}
+	for _, source := range sources {
+		if source.canMatch(wanted) {
+			alike[key(source)] = append(alike[key(source)], source)
+		}
+	}
+
+	if len(alike) == 0 {
+		return nil
+	}
+	return filter(targets, func(target possibleAlert) bool {
+		return slices.ContainsFunc(alike[key(target)], func(s possibleAlert) bool { return counts(s, target) && i.lets(s, target) })
+	})
+}
+
+// crosses reports whether two alerts are known to be about different clusters.
+func (i inhibition) crosses(source, target possibleAlert) bool {
+	if !target.named || source.cluster == target.cluster {
+		return false
+	}
+
+	// What befalls an exporter befalls all its clusters, and API servers do not report which cluster they use.
+	sameExporter := slices.Contains(i.Equal, "instance") && target.labels["instance"] != ""
+	return !sameExporter && (source.rule.Labels["origin"] == rules.APIServer) == (target.rule.Labels["origin"] == rules.APIServer)
+}
+
+// ofSecondCluster returns the alerts that another cluster would have.
+func (j *judgement) ofSecondCluster(first []possibleAlert) (second []possibleAlert) {
+	for _, a := range first {
+		a.cluster = "second"
+		a.labels, a.dropped = j.send(with(a.own, labels{j.site.Label(): a.own[j.site.Label()] + "-2"}))
+		if !a.dropped {
+			second = append(second, a)
+		}
+	}
+	return second
+}
+
+// alwaysFiring returns the dead man's switches, also those of others.
+func (j *judgement) alwaysFiring() (all []possibleAlert) {
+	for _, l := range j.rules.value {
+		if l.Type == "recording" || strings.TrimSpace(l.Query) != "vector(1)" {
+			continue
+		}
+		if sent, dropped := j.send(with(l.Labels, labels{"alertname": l.Name})); !dropped {
+			all = append(all, possibleAlert{labels: sent})
+		}
+	}
+	return all
+}
+
+// judgeForeignSources reports whether alerts that are not about etcd mute some of the targets.
+func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleAlert) bool {
+	sources := i.sources()
+	if slices.Contains(i.Equal, "alertname") || slices.ContainsFunc(sources, j.selectsOurs) {
+		return false
+	}
+
+	ofInfo := sources.name(infoInhibitor)
+	// A rule that names its source, such as a maintenance, is meant to mute what it does.
+	deliberate := !ofInfo && slices.ContainsFunc(sources, func(m *match.Matcher) bool { return m.Name != "severity" && !m.Matches("") })
+	byCluster := slices.ContainsFunc(i.Equal, j.namesCluster)
+	muted := filter(targets, func(a possibleAlert) bool {
+		related := byCluster || slices.Contains(i.Equal, "instance") && a.labels["instance"] != ""
+		return ofInfo || !related
+	})
+	if len(muted) == 0 {
+		return false
+	}
+
+	f := Finding{
+		Code: codeInhibitionsByOthers, Severity: worst(muted), Advice: "If you want them regardless, " + exemptAdvice + ".",
+		Text: "Inhibition rules let alerts that are not about etcd mute ours.",
+	}
+	switch {
+	case ofInfo && j.rules.err == nil && !slices.ContainsFunc(j.rules.value, func(l loadedRule) bool { return l.Name == infoInhibitor }):
+		f.Severity, f.Text = Info, infoInhibitor+" would mute info alerts, but this server does not load it."
+	case ofInfo:
+		f.Text = infoInhibitor + " mutes info alerts, unless their namespace has a worse one."
+		asked := func(a possibleAlert) bool { return j.routing.value.asksFor(a.labels, "severity") }
+		if slices.ContainsFunc(muted, asked) {
+			f.Severity = cluster.Warning
+		}
+	case deliberate:
+		f.Severity = Info
+	}
+	j.find(f, i.item(n, namesOf(muted)))
+	return true
+}
+
+// namesCluster reports whether a label has the name of the cluster, which relabelling may have moved there.
+func (j *judgement) namesCluster(label string) bool {
+	return label == j.site.Label() || slices.ContainsFunc(j.alerts, func(a possibleAlert) bool {
+		return a.own[label] == "" && a.labels[label] != "" && a.labels[label] == a.own[j.site.Label()]
+	})
+}
+
+// selectsOurs reports whether a matcher asks for the name, the kind or the origin of one of our alerts.
+func (j *judgement) selectsOurs(m *match.Matcher) bool {
+	if !slices.Contains([]string{"alertname", "kind", "origin"}, m.Name) || m.Matches("other") {
+		return false
+	}
+	return slices.ContainsFunc(j.sets, func(set *setFacts) bool {
+		return slices.ContainsFunc(set.writers[alerts], func(r *rule) bool { return m.Matches(r.fixed[m.Name]) })
+	})
+}
+
+// worst returns how bad it is to lose these alerts.
+func worst(all []possibleAlert) cluster.Severity {
+	for _, severity := range []cluster.Severity{cluster.Critical, cluster.Warning} {
+		if slices.ContainsFunc(all, func(a possibleAlert) bool { return a.severity() == severity }) {
+			return severity
+		}
+	}
+	return Info
+}
+
+// judgeSilences warns only of long silences on pages. Others are the everyday way to acknowledge an alert.
+func (j *judgement) judgeSilences() {
+	if j.silences.err != nil {
+		j.skipUnlessOffered(subjectRoutes, "silences", j.silences.err)
+	}
+
+	for _, s := range j.silences.value {
+		silenced := filter(j.delivered, func(a possibleAlert) bool { return matchAll(s.Matchers, a.labels) })
+		if len(silenced) == 0 {
+			continue
+		}
+
+		f := Finding{
+			Code: codeAlertsSilenced, Severity: Info, Text: "Some alerts are silenced.",
+			Advice: "If that is no longer intended, run `amtool silence expire ID`.",
+		}
+		if worst(silenced) == cluster.Critical && s.EndsAt.Sub(j.now) > 2*day {
+			f.Severity, f.Text = cluster.Warning, "Critical alerts are silenced for more than two days."
+		}
+		j.find(f, fmt.Sprintf("%s, until %s: %s", foreign(s.ID), s.EndsAt.UTC().Format(time.RFC3339), some(namesOf(silenced))))
+	}
+}

@@ -1,0 +1,140 @@
+package promcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+func (c *scraped) hasLabel(name string) bool {
+	return slices.ContainsFunc(c.witnesses, func(s sample) bool { return s.Labels[name] != "" })
+}
+
+// judgeLabels finds where the labels of the site and ours get in each other's way.
+func (j *judgement) judgeLabels() {
+	if j.settings.err != nil {
+		j.skip(subjectAlertLabels, "external labels and alert relabelling are unknown, and not applied: %v", j.settings.err)
+	}
+	label, external := j.site.Label(), j.settings.value.Global.ExternalLabels
+
+	for _, c := range j.clusters {
+		if name := c.identity[label]; external[label] != "" && name != "" && name != external[label] {
+			j.find(Finding{
+				Code: codeExternalLabelHidden, Severity: cluster.Warning,
+				Text: fmt.Sprintf("Our label %s hides the external label %s, so these alerts do not name the site.",
+					label, external.only(label)),
+				Advice: "Set `prometheus.cluster_label` to another name, such as etcd_cluster, and render the files again.",
+			}, c.String())
+		}
+		if c.set.name == rules.Exporter {
+			j.judgeExporterLabels(c)
+		}
+	}
+
+	for _, kept := range j.site.Keep {
+		found := slices.ContainsFunc(j.clusters, func(c *scraped) bool { return c.hasLabel(kept) })
+		if !found && len(j.clusters) > 0 && external[kept] == "" {
+			j.find(Finding{
+				Code: codeKeptLabelMissing, Severity: cluster.Warning, Text: "No series has these labels of `prometheus.keep_labels`.",
+				Advice: "Add them to the targets, or to the `labels` of the clusters.",
+			}, kept)
+		}
+	}
+}
+
+func (j *judgement) judgeExporterLabels(c *scraped) {
+	if !c.hasLabel(j.site.Label()) {
+		j.find(Finding{
+			Code: codeClusterLabelMissing, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("The exporter's series lack the label %s, so its clusters have no name.", j.site.Label()),
+			Advice: "Give the exporter, the rules and this command the same `prometheus.cluster_label`.",
+		}, c.witnesses[0].Labels.address())
+	}
+
+	for _, label := range j.site.Identity() {
+		for _, w := range c.witnesses {
+			if ours := w.Labels["exported_"+label]; ours != "" && ours != w.Labels[label] {
+				j.find(Finding{
+					Code: codeLabelReplaced, Severity: cluster.Warning,
+					Text:   fmt.Sprintf("A label of the target replaces the exporter's label %s.", label),
+					Advice: "Set `honor_labels: true` in the job, or give one of the two labels another name.",
+				}, fmt.Sprintf("%q became %q in the job %q", ours, w.Labels[label], w.Labels["job"]))
+			}
+		}
+	}
+}
+
+// judgeNames finds one cluster with two names, and two clusters with one.
+func (j *judgement) judgeNames() {
+	byID, byName := map[string][]*scraped{}, map[string][]*scraped{}
+	for _, c := range j.clusters {
+		if len(c.members) == 0 {
+			if c.set.name != rules.APIServer { // API servers do not know the members.
+				j.skip(subjectNames, "a cluster has no series %s, which identifies its members", witnesses[c.set.name][0])
+			}
+			continue
+		}
+		byName[c.identity.String()] = append(byName[c.identity.String()], c)
+		for _, m := range c.members {
+			byID[m.id] = append(byID[m.id], c)
+		}
+	}
+
+	for _, sharing := range sortedValues(byID) {
+		for i, c := range sharing {
+			first := slices.IndexFunc(sharing[:i], c.sharesMember)
+			if first >= 0 && sharing[first].identity.String() != c.identity.String() {
+				j.find(Finding{
+					Code: codeNamesDiffer, Severity: cluster.Warning,
+					Text: "The same members appear under two names, so neither alert mutes the other, and one fault is two messages.",
+					Advice: fmt.Sprintf("Give both sources the same value of %s, or leave one out with `prometheus.etcd_selector`.",
+						strings.Join(j.site.Identity(), " and ")),
+				}, fmt.Sprintf("%s and %s", sharing[first], c))
+			}
+		}
+	}
+
+	for _, namesakes := range sortedValues(byName) {
+		if why := whySeveral(namesakes); why != "" {
+			j.find(Finding{
+				Code: codeNamesAlike, Severity: cluster.Critical,
+				Text: "Several clusters have one name, so a healthy one can hide the fault of another.",
+				Advice: fmt.Sprintf("Give each its own %s, or add the label that tells them apart to `prometheus.keep_labels`. "+
+					"If they should be one cluster, run `etcd-monitor diagnose`.", j.site.Label()),
+			}, namesakes[0].identity.String()+": "+why)
+		}
+	}
+}
+
+func (c *scraped) sharesMember(other *scraped) bool {
+	return slices.ContainsFunc(c.members, func(m member) bool { return slices.ContainsFunc(other.members, m.is) })
+}
+
+// whySeveral returns the sign that the sources of one name show more than one cluster, or "".
+func whySeveral(namesakes []*scraped) string {
+	for _, c := range namesakes {
+		known := filter(c.members, func(m member) bool { return m.clusterID != "" })
+		leaders := filter(c.members, func(m member) bool { return m.leads })
+		inFirst := func(m member) bool {
+			return slices.ContainsFunc(namesakes[0].members, func(other member) bool { return other.id == m.id })
+		}
+		single := func(m member) bool {
+			return !slices.ContainsFunc(c.members, func(other member) bool { return other.id == m.id && !other.is(m) })
+		}
+
+		switch {
+		case slices.ContainsFunc(known, func(m member) bool { return m.clusterID != known[0].clusterID }):
+			return "the members have different cluster IDs"
+		case slices.ContainsFunc(leaders, func(m member) bool { return !m.is(leaders[0]) }):
+			return "there is more than one leader"
+		case !slices.ContainsFunc(c.members, single):
+			return "every member ID belongs to several processes"
+		case !slices.ContainsFunc(c.members, inFirst):
+			return "the exporter and etcd's own targets have no member in common"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,267 @@
+package promcheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// owns reports whether a loaded rule is from some version of the set. Others use names such as
+// EtcdMemberDown too, so the name of an alert is not enough.
+func (s *ruleSet) owns(l loadedRule) bool {
+	return slices.ContainsFunc(s.rules, func(r *rule) bool {
+		ourAlert := r.Alert != "" && l.Labels["origin"] == r.Labels["origin"]
+		return l.Name == r.name() && (r.Record != "" || ourAlert || l.group == r.group) || ourAlert && l.group == r.group
+	})
+}
+
+// judgeRules compares the loaded rules with ours, and returns the sets whose series matter.
+func (j *judgement) judgeRules() (used []*setFacts) {
+	if j.rules.err != nil {
+		j.skip(subjectRules, "%v", j.rules.err)
+	}
+
+	var idle []*setFacts
+	for _, set := range j.sets {
+		switch loaded := filter(j.rules.value, set.owns); {
+		case len(loaded) > 0:
+			j.compareRules(set, j.unscoped(loaded))
+			used = append(used, set)
+		case len(set.recorded) > 0:
+			j.skip(subjectRules, "this server has recorded series, but lists no rule for them: check the one that evaluates the rules")
+			used = append(used, set)
+		case set.err != nil:
+			j.skip(subjectSeries, "%v", set.err)
+		case len(set.witnesses) > 0:
+			idle = append(idle, set)
+		}
+	}
+
+	if len(used) == 0 {
+		j.judgeNoRules()
+		return idle
+	}
+	for _, set := range idle {
+		j.find(Finding{
+			Code: codeSetUnused, Severity: Info, Advice: "If you want its alerts: " + renderAdvice(set.name),
+			Text: fmt.Sprintf("The rule set %s is not in use, although its series are scraped.", set.name),
+		})
+	}
+	return used
+}
+
+func (j *judgement) judgeNoRules() {
+	const none = "None of our rules is loaded, so no alert can fire."
+	switch {
+	case j.rules.err != nil:
+	case len(j.rules.value) == 0 && j.settings.err != nil:
+		// VictoriaMetrics without -vmalert.proxyURL returns an empty list, whatever vmalert has loaded.
+		j.skip(subjectRules, "this server lists no rules at all: check the one that evaluates them")
+	case j.prometheus.reloadFailed.value:
+		j.find(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Repair the failed reload first."})
+	default:
+		j.find(Finding{
+			Code: codeNoRules, Severity: cluster.Critical, Text: none,
+			Advice: "Add the output of `etcd-monitor render rules` to `rule_files`. " +
+				"A PrometheusRule needs the labels of the `ruleSelector` of its Prometheus.",
+		})
+	}
+}
+
+func renderAdvice(set string) string {
+	if set == rules.APIServer {
+		set += " --quota=SIZE"
+	}
+	return fmt.Sprintf("Load the output of `etcd-monitor render rules %s`, rendered with your configuration.", set)
+}
+
+// likeness says how close a loaded rule is to one of ours.
+type likeness int
+
+const (
+	unrelated likeness = iota
+	sameName
+	sameLabels
+	sameShape // only labels or numbers in the query differ
+	sameQuery // only the waits differ
+	same
+)
+
+// isQuota reports whether the site chooses the whole expression of the rule.
+func (r *rule) isQuota() bool { return r.Record != "" && len(r.query.Selectors()) == 0 }
+
+// likeness ignores annotations, which have the links of a site, and added labels: the chart adds the
+// namespace, and Thanos the external labels.
+func (r *rule) likeness(l loadedRule) likeness {
+	if l.Name != r.name() {
+		return unrelated
+	}
+	if !maps.Equal(l.Labels.only(slices.Collect(maps.Keys(r.Labels))...), r.Labels) {
+		return sameName
+	}
+
+	theirs, err := r.normalize(l.Query)
+	keep := cmp.Or(l.KeepFiringFor, l.VMKeepFiringFor)
+	waits := l.Duration == time.Duration(r.For).Seconds() && (keep == nil || *keep == time.Duration(r.KeepFiringFor).Seconds())
+	switch {
+	case r.isQuota(), theirs == r.normal && waits:
+		return same
+	case theirs == r.normal:
+		return sameQuery
+	case err == nil && theirs.Shape == r.normal.Shape && waits:
+		return sameShape
+	}
+	return sameLabels
+}
+
+// normalize spares the parser if a server lists the query as the rule's file has it.
+func (r *rule) normalize(query string) (promql.Normal, error) {
+	if query == r.Expr {
+		return r.normal, nil
+	}
+	return promql.Normalize(query)
+}
+
+// copyOf is a loaded rule, with its likeness to the rule of ours that it stands for.
+type copyOf struct {
+	loadedRule
+
+	likeness likeness
+}
+
+// pair returns the loaded copies of each of our rules, and under nil those that we do not have. Several
+// rules have one name, so the closest pairs are made first, and a rule without a copy is preferred.
+func (s *ruleSet) pair(loaded []loadedRule) map[*rule][]copyOf {
+	type choice struct {
+		copyOf
+
+		closest []*rule
+	}
+	choices := make([]choice, len(loaded))
+	for i, l := range loaded {
+		c := choice{copyOf: copyOf{loadedRule: l}, closest: []*rule{nil}}
+		for _, r := range s.rules {
+			switch like := r.likeness(l); {
+			case like > c.likeness:
+				c.likeness, c.closest = like, []*rule{r}
+			case like == c.likeness && like != unrelated:
+				c.closest = append(c.closest, r)
+			}
+		}
+		choices[i] = c
+	}
+	slices.SortStableFunc(choices, func(a, b choice) int { return cmp.Compare(b.likeness, a.likeness) })
+
+	copies := map[*rule][]copyOf{}
+	for _, c := range choices {
+		r := slices.MinFunc(c.closest, func(a, b *rule) int { return len(copies[a]) - len(copies[b]) })
+		copies[r] = append(copies[r], c.copyOf)
+	}
+	return copies
+}
+
+// expected returns the rules that must be loaded. Whether they were rendered without helper alerts is taken
+// from what is loaded, because the user of a chart has no configuration file to give to the check.
+func (j *judgement) expected(set *ruleSet) []*rule {
+	loaded := func(r *rule) bool { return len(j.copies[r]) > 0 }
+	if slices.ContainsFunc(set.rules, func(r *rule) bool { return r.isHelper() && r.Alert != rules.WatchdogAlert && loaded(r) }) {
+		return set.rules
+	}
+	return filter(set.rules, func(r *rule) bool { return !r.isHelper() || loaded(r) || r.Alert == rules.WatchdogAlert && j.watchdog })
+}
+
+func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
+	copies := set.pair(loaded)
+	maps.Copy(j.copies, copies)
+	expected := j.expected(set.ruleSet)
+	count := RuleCount{Set: set.name, Expected: len(expected)}
+	var missing []string
+	pages, broken := false, map[*rule]bool{}
+	scoped := slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.scope != nil })
+
+	for _, r := range expected {
+		broken[r] = !slices.ContainsFunc(copies[r], func(c copyOf) bool { return !c.fails() })
+		switch {
+		case len(copies[r]) == 0:
+			missing, pages = append(missing, r.title()), pages || r.pages()
+		case copies[r][0].likeness == same:
+			count.Current++
+		}
+		j.judgeCopies(set.name, r, copies[r])
+		if r.Alert != "" || !scoped { // Records do not name their release.
+			j.judgeDuplicates(set, copies[r])
+		}
+	}
+	j.report.Rules = append(j.report.Rules, count)
+
+	if len(missing) > 0 {
+		j.find(Finding{
+			Code: codeRulesMissing, Severity: criticalIf(pages), Advice: renderAdvice(set.name),
+			Text: fmt.Sprintf("Rules of the set %s are missing.", set.name),
+		}, missing...)
+	}
+	// The alerts of another version may do without a recorded series that ours need.
+	if otherVersion := j.judgeDifferences(set.name, copies); !otherVersion {
+		maps.Copy(j.broken, broken)
+	}
+}
+
+func (l loadedRule) fails() bool { return l.Health == "err" || l.LastError != "" }
+
+// judgeCopies finds a rule that fails, or lacks its quota.
+func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
+	for _, c := range copies {
+		switch {
+		case c.fails():
+			j.find(Finding{
+				Code: codeRulesFailing, Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Rules of the set %s fail.", set),
+				Advice: "If the error is about duplicate series, scrape each target once, or keep the label that tells them apart.",
+			}, r.title()+": "+foreign(c.LastError))
+		case c.Health != "ok":
+			j.skip(subjectRules, "some have not been evaluated yet: try again in a minute")
+		}
+		if r.isQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
+			j.find(Finding{
+				Code: codeNoQuota, Severity: cluster.Warning, Advice: renderAdvice(set),
+				Text: "The rules have no quota, so the alerts on the size of the database cannot fire.",
+			})
+		}
+	}
+}
+
+// judgeDifferences finds the rules that differ from ours, and reports whether settings cannot explain that.
+func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (otherVersion bool) {
+	differences := map[likeness]string{
+		unrelated: "this version does not have it", sameName: "other labels", sameLabels: "another expression",
+		sameShape: "other labels or numbers in the expression", sameQuery: "another `for` or `keep_firing_for`",
+	}
+	var items []string
+	for _, list := range copies {
+		for _, c := range filter(list, func(c copyOf) bool { return c.likeness != same }) {
+			items = append(items, foreign(fmt.Sprintf("%s: %s (%s)", c.Name, differences[c.likeness], c.file)))
+			otherVersion = otherVersion || c.likeness != sameShape
+		}
+	}
+
+	switch {
+	case otherVersion:
+		j.find(Finding{
+			Code: codeRulesOutdated, Severity: cluster.Warning, Advice: renderAdvice(set),
+			Text: fmt.Sprintf("Rules of the set %s are outdated or edited.", set),
+		}, items...)
+	case len(items) > 0:
+		j.find(Finding{
+			Code: codeRulesOtherSettings, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("Rules of the set %s look rendered for other settings in the section `prometheus`, or edited.", set),
+			Advice: "Give this command the --config.file with which they were rendered. Otherwise: " + renderAdvice(set),
+		}, items...)
+	}
+	return otherVersion
+}

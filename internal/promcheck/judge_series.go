@@ -1,0 +1,169 @@
+package promcheck
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+const filterAdvice = "Let these series pass `metric_relabel_configs`, and the filters of remote write or federation."
+
+// judgeSeries finds the alerts of a set that cannot fire.
+func (j *judgement) judgeSeries(set *setFacts) {
+	if set.err != nil {
+		j.skip(subjectSeries, "%v", set.err)
+		return
+	}
+
+	clusters := j.clustersOf(set)
+	if len(clusters) == 0 {
+		advice := "Add a job that scrapes them, or repair its targets and filters. If you have just added it, try again in a minute."
+		if set.name == rules.Native && j.site.Selector != "" {
+			advice += " The targets must match " + j.site.Selector + "."
+		}
+		j.find(Finding{
+			Code: codeNoSeries, Severity: cluster.Critical, Advice: advice,
+			Text: fmt.Sprintf("The rule set %s sees no cluster, because the server has none of these series.", set.name),
+		}, witnesses[set.name]...)
+	}
+
+	for _, c := range clusters {
+		verdict := c.judge(j.broken)
+		j.findDisarmed(c, verdict)
+		j.findUneven(c)
+		j.report.Clusters, j.clusters = append(j.report.Clusters, verdict), append(j.clusters, c)
+	}
+}
+
+// judge returns what a cluster lacks, and what follows for its alerts.
+func (c *scraped) judge(broken map[*rule]bool) Cluster {
+	v := Cluster{Set: c.set.name, Labels: c.identity, CannotFire: []Disarmed{}}
+	absent := c.sortAbsent(&v)
+
+	// An alert is optional if it could not fire either with all that is missing restored.
+	restored := maps.Clone(absent)
+	maps.DeleteFunc(restored, func(input string, _ bool) bool { return slices.Contains(v.Missing, input) })
+	now, atBest := c.set.disarmed(absent, broken), c.set.disarmed(restored, nil)
+
+	dead := map[string]bool{}
+	for _, title := range slices.Sorted(maps.Keys(now)) {
+		d := now[title]
+		_, d.Optional = atBest[title]
+		for _, input := range atBest[title].Lacks {
+			d.Needs = append(d.Needs, exceptionFor(input, c).needs)
+		}
+		d.Needs = filter(unique(d.Needs), func(need string) bool { return need != "" })
+		d.Lacks = filter(d.Lacks, func(input string) bool { return d.Optional || !restored[input] })
+		v.CannotFire, dead[d.Alert] = append(v.CannotFire, d), true
+	}
+
+	for _, input := range v.Missing {
+		v.Impaired = append(v.Impaired, c.set.readers[input]...)
+	}
+	v.Impaired = filter(unique(v.Impaired), func(alert string) bool { return !dead[alert] })
+	return v
+}
+
+// sortAbsent lists the absent inputs in the verdict, and returns those that a fault would not bring.
+func (c *scraped) sortAbsent(v *Cluster) map[string]bool {
+	v.Missing, v.Optional, v.WithFault, v.OnlyToShow = []string{}, []string{}, []string{}, []string{}
+	absent := map[string]bool{}
+	for _, input := range filter(c.set.inputs, func(input string) bool { return !c.has(input) }) {
+		e := exceptionFor(input, c)
+		absent[input] = !e.withFault
+		switch {
+		case slices.ContainsFunc(standIns(input), c.has):
+		case slices.Contains(c.set.inputs, input+"_bucket"): // A histogram is named once, by its classic form.
+		case len(c.set.readers[input]) == 0:
+			v.OnlyToShow = append(v.OnlyToShow, input)
+		case e.withFault:
+			v.WithFault = append(v.WithFault, input)
+		case e.needs != "":
+			v.Optional = append(v.Optional, input)
+		default:
+			v.Missing = append(v.Missing, input)
+		}
+	}
+	return absent
+}
+
+// disarmed returns, by title, the alerts of which no rule can have a result.
+func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[string]Disarmed {
+	if len(absent) == 0 && !slices.ContainsFunc(s.rules, func(r *rule) bool { return broken[r] }) {
+		return nil
+	}
+
+	supplies, all := map[string]promql.Supply{}, map[string]Disarmed{}
+	for _, r := range s.writers[alerts] {
+		supply := s.supply(r, absent, broken)
+		if earlier, ok := supplies[r.title()]; ok {
+			supply = supply.Or(earlier)
+		}
+		supplies[r.title()] = supply
+		all[r.title()] = Disarmed{Alert: r.Alert, Severity: r.Labels["severity"], Lacks: supply.Lacks}
+	}
+	maps.DeleteFunc(all, func(title string, _ Disarmed) bool { return !supplies[title].Empty })
+	return all
+}
+
+func (j *judgement) findDisarmed(c *scraped, v Cluster) {
+	reached := filter(c.witnesses, func(s sample) bool { return s.Labels[nameLabel] == clusterUp })
+	if len(reached) > 0 && !slices.ContainsFunc(reached, func(s sample) bool { return s.Value != 0 }) {
+		j.find(Finding{
+			Code: codeClusterUnreachable, Severity: cluster.Critical,
+			Text:   "etcd-monitor does not reach these clusters, so most of their alerts lack their series.",
+			Advice: "Run `etcd-monitor diagnose` with the exporter's configuration.",
+		}, c.String())
+		return
+	}
+
+	disarmed := filter(v.CannotFire, func(d Disarmed) bool { return !d.Optional })
+	lacks, pages := slices.Clone(v.Missing), false
+	for _, d := range disarmed {
+		lacks, pages = append(lacks, d.Lacks...), pages || d.Severity == string(cluster.Critical)
+	}
+	if len(lacks) == 0 {
+		return
+	}
+
+	f := Finding{Code: codeSeriesMissing, Severity: criticalIf(pages), Advice: filterAdvice}
+	var effects []string
+	if len(disarmed) > 0 {
+		effects = append(effects, display.Count(len(disarmed), "alert")+" cannot fire")
+	}
+	if len(v.Impaired) > 0 {
+		effects = append(effects, display.Count(len(v.Impaired), "alert")+" may be wrong")
+	}
+	f.Text = fmt.Sprintf("%s, for lack of %s.", strings.Join(effects, " and "), some(unique(lacks)))
+
+	switch {
+	case len(v.Missing) == 0:
+		f.Advice = "Load or repair the rules that record these series."
+	case c.set.name == rules.Exporter:
+		f.Advice += " If the exporter's /metrics lacks them too, a collector is off, or `etcd-monitor diagnose` has the reason."
+	}
+	j.find(f, c.String())
+}
+
+// findUneven finds the members that lack what others of their cluster have.
+func (j *judgement) findUneven(c *scraped) {
+	for _, address := range slices.Sorted(maps.Keys(c.targets)) {
+		has := func(input string) bool { return c.targets[address][input] }
+		lacks := filter(c.set.inputs, func(input string) bool {
+			return !has(input) && c.has(input) && !slices.ContainsFunc(standIns(input), has) &&
+				len(c.set.readers[input]) > 0 && exceptionFor(input, c).prefixes == ""
+		})
+		if len(lacks) > 0 {
+			j.find(Finding{
+				Code: codeSeriesUneven, Severity: cluster.Warning, Advice: filterAdvice,
+				Text: fmt.Sprintf("Alerts do not cover some members, which lack %s.", some(lacks)),
+			}, address+" of "+c.String())
+		}
+	}
+}

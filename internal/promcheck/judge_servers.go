@@ -1,0 +1,190 @@
+package promcheck
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// The limits that docs/stability.md and docs/prometheus.md name.
+const (
+	oldestPrometheus   = "2.42"
+	oldestAlertmanager = "0.25"
+	shortestInterval   = model.Duration(5 * time.Second)
+	longestInterval    = model.Duration(2 * time.Minute)
+	shortestTimeout    = model.Duration(8 * time.Second)
+)
+
+const (
+	// lookback is how long Prometheus sees a sample by default. At longer intervals, series have gaps.
+	lookback = model.Duration(5 * time.Minute)
+	day      = 24 * time.Hour
+)
+
+// judgeServers finds a failed reload and an old version, which explain much of what else is found.
+func (j *judgement) judgeServers() {
+	own := j.prometheus
+	if j.settings.err != nil && own.reloadFailed.err != nil {
+		own.version.err = errNotReported // Other servers count their own versions, or make one up for Grafana.
+	}
+	j.judgeServer("Prometheus", own, oldestPrometheus, "promtool check config")
+
+	if j.routing != nil && j.routing.err == nil {
+		j.judgeServer("Alertmanager", j.alertmanager, oldestAlertmanager, "amtool check-config")
+	}
+}
+
+func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
+	switch {
+	case s.reloadFailed.err != nil:
+		j.skipUnlessOffered(subjectServers, "the last reload of "+name, s.reloadFailed.err)
+	case s.reloadFailed.value:
+		j.find(Finding{
+			Code: codeReloadFailed, Severity: cluster.Critical,
+			Text:   fmt.Sprintf("The last reload of %s failed. It runs with an earlier configuration, and may not start again.", name),
+			Advice: fmt.Sprintf("Its log or `%s FILE` has the error. Correct that, and reload it.", checker),
+		})
+	}
+
+	switch version := minorVersion(s.version.value); {
+	case s.version.err != nil:
+		j.skipUnlessOffered(subjectServers, "the version of "+name, s.version.err)
+	case version == nil:
+		j.skipUnlessOffered(subjectServers, "the version of "+name, errNotReported)
+	case slices.Compare(version, minorVersion(oldest)) < 0:
+		j.find(Finding{
+			Code: codeVersionUnsupported, Severity: cluster.Warning, Advice: "Upgrade it: it may reject the bundled files.",
+			Text: fmt.Sprintf("%s %s is older than %s, the oldest supported version.", name, foreign(s.version.value), oldest),
+		})
+	}
+}
+
+// minorVersion returns the first two numbers of a version, or nil.
+func minorVersion(text string) []int {
+	var major, minor int
+	if _, err := fmt.Sscanf(strings.TrimPrefix(text, "v"), "%d.%d", &major, &minor); err != nil {
+		return nil
+	}
+	return []int{major, minor}
+}
+
+// skipUnlessOffered lists something as not checked. If the server or its proxy does not offer it at all, the
+// exit code stays, as scripts for such servers rely on it.
+func (j *judgement) skipUnlessOffered(subject, what string, err error) {
+	j.note(Unchecked{
+		Subject: subject, Reason: fmt.Sprintf("%s: %v", what, err),
+		Allowed: errors.Is(err, errNoEndpoint) || errors.Is(err, errDenied) || errors.Is(err, errNotReported),
+	})
+}
+
+// judgeIntervals finds scrapes and evaluations at a pace for which the rules are not made.
+func (j *judgement) judgeIntervals() {
+	for _, set := range j.sets {
+		for _, l := range j.rules.value {
+			if l.interval > longestInterval && set.owns(l) {
+				j.find(Finding{
+					Code: codeEvaluationInterval, Severity: criticalIf(l.interval >= lookback),
+					Text:   fmt.Sprintf("The evaluation interval of these groups is %s, so alerts are late or do not fire.", l.interval),
+					Advice: fmt.Sprintf("Set `evaluation_interval`, or the `interval` of the groups, to at most %s.", longestInterval),
+				}, foreign(l.group))
+			}
+		}
+	}
+
+	ours, exporters := addresses(slices.Concat(j.ourTargets(), j.up.value.seen)), addresses(j.exporters())
+	listed := filter(j.targets.value, func(t target) bool {
+		// At a long interval, a target may have no series yet.
+		awaited := t.Health != "up" && strings.HasSuffix(t.Labels["job"], "etcd-monitor")
+		return ours[t.Labels.address()] || awaited
+	})
+	for _, t := range listed {
+		j.judgeScrapes(t, exporters[t.Labels.address()])
+		if exporters[t.Labels.address()] {
+			j.judgeLabelLimit(t)
+		}
+	}
+
+	switch {
+	case j.targets.err != nil: // A large server has too long a list.
+		j.note(Unchecked{Subject: subjectServers, Reason: fmt.Sprint("scrape intervals: ", j.targets.err), Allowed: true})
+	case len(listed) == 0 && len(ours) > 0:
+		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+	}
+}
+
+func (j *judgement) judgeScrapes(t target, isExporter bool) {
+	interval, intervalErr := model.ParseDuration(t.ScrapeInterval)
+	timeout, timeoutErr := model.ParseDuration(t.ScrapeTimeout)
+	if intervalErr != nil || timeoutErr != nil {
+		j.skipUnlessOffered(subjectServers, "scrape intervals", errNotReported)
+		return
+	}
+
+	job := t.Labels.only("job").String()
+	if interval < shortestInterval || interval > longestInterval {
+		j.find(Finding{
+			Code: codeScrapeInterval, Severity: criticalIf(interval >= lookback),
+			Text:   fmt.Sprintf("The scrape interval of these jobs is %s, which the rules do not support.", interval),
+			Advice: fmt.Sprintf("Set `scrape_interval` to between %s and %s.", shortestInterval, longestInterval),
+		}, job)
+	}
+
+	// A timeout cannot be longer than its interval.
+	if isExporter && timeout < min(shortestTimeout, interval) {
+		j.find(Finding{
+			Code: codeScrapeTimeout, Severity: cluster.Warning,
+			Text:   fmt.Sprintf("The scrape timeout of these jobs is %s, but a scrape takes longer when the quorum is lost.", timeout),
+			Advice: fmt.Sprintf("Set `scrape_timeout` to at least %s.", shortestTimeout),
+		}, job)
+	}
+}
+
+// judgeLabelLimit finds a limit that a healthy cluster stays within, but the text of a cause does not.
+func (j *judgement) judgeLabelLimit(exporter target) {
+	if limit := j.settings.value.labelLimit(exporter.ScrapePool); limit > 0 && limit < check.MaxText {
+		j.find(Finding{
+			Code: codeScrapeLimit, Severity: cluster.Critical,
+			Text:   fmt.Sprintf("These jobs accept labels of only %d bytes, so their scrapes can fail when the exporter reports a cause.", limit),
+			Advice: fmt.Sprintf("Set `label_value_length_limit` to at least %d.", check.MaxText),
+		}, exporter.Labels.only("job").String())
+	}
+}
+
+// exporters returns `up` for the targets of etcd-monitor itself.
+func (j *judgement) exporters() []sample {
+	known := addresses(j.sets[slices.Index(rules.Names, rules.Exporter)].witnesses)
+	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
+}
+
+// judgeForeignRules finds the alerts of etcd's mixin that count the exporter as a member, because of the name of its job.
+func (j *judgement) judgeForeignRules() {
+	exporters := j.exporters()
+	for _, l := range j.rules.value {
+		if l.Name != "etcdMembersDown" && l.Name != "etcdInsufficientMembers" {
+			continue
+		}
+		query, err := promql.Parse(l.Query)
+		if err != nil {
+			continue
+		}
+
+		for _, up := range exporters {
+			if slices.ContainsFunc(query.Selectors(), func(s promql.Selector) bool { return s.Reads(up.Labels) }) {
+				j.find(Finding{
+					Code: codeExporterTakenForEtcd, Severity: cluster.Warning,
+					Text:   "Alerts of others take the exporter for a member, so they report an outage of etcd when it stops.",
+					Advice: "Give its job a name without \"etcd\", or remove these alerts, which ours replace.",
+				}, l.Name+" reads "+up.Labels.only("job").String())
+			}
+		}
+	}
+}

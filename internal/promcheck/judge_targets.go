@@ -1,0 +1,124 @@
+package promcheck
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// targetKey identifies a target among those of all sites.
+func (f *facts) targetKey(l labels) string {
+	return l.only(append(f.site.Identity(), "job", "instance")...).String()
+}
+
+func addresses(samples []sample) map[string]bool {
+	all := map[string]bool{}
+	for _, s := range samples {
+		all[s.Labels.address()] = true
+	}
+	return all
+}
+
+// ourTargets returns `up` for the targets of etcd-monitor and etcd. One that has never answered counts if
+// its name is telling, or if no other program answers in its job.
+func (f *facts) ourTargets() []sample {
+	up, seen := f.up.value, addresses(f.up.value.seen)
+	other := func(s sample) bool { return s.Value != 0 && !seen[s.Labels.address()] }
+	shared := valuesOf("job", filter(up.ofJobs, other))
+
+	guessed := filter(up.guessed, func(s sample) bool { return !other(s) })
+	ofJobs := filter(up.ofJobs, func(s sample) bool {
+		return seen[s.Labels.address()] || f.site.Selector == "" && !slices.Contains(shared, s.Labels["job"])
+	})
+
+	all := map[string]sample{}
+	for _, s := range slices.Concat(up.selected, guessed, ofJobs) {
+		all[s.Labels.String()] = s
+	}
+	return sortedValues(all)
+}
+
+func sortedValues[T any](m map[string]T) (values []T) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		values = append(values, m[key])
+	}
+	return values
+}
+
+func (j *judgement) judgeTargets() {
+	if j.up.err != nil {
+		j.skip(subjectTargets, "%v", j.up.err)
+		return
+	}
+	ours := j.ourTargets()
+	if len(ours) == 0 {
+		j.skip(subjectTargets, "the server has no series `up` of etcd-monitor or etcd")
+	}
+
+	failing := map[string]target{}
+	for _, t := range filter(j.targets.value, func(t target) bool { return t.LastError != "" }) {
+		failing[j.targetKey(t.Labels)] = t
+	}
+	job := func(s sample) string { return j.targetKey(s.Labels.without("instance")) }
+	answers := map[string]bool{}
+	for _, s := range ours {
+		answers[job(s)] = answers[job(s)] || s.Value != 0
+	}
+
+	for _, s := range ours {
+		t := Target{Labels: s.Labels.without(nameLabel), Up: s.Value != 0}
+		if !t.Up {
+			j.explain(&t, failing[j.targetKey(s.Labels)], criticalIf(!answers[job(s)]))
+		}
+		j.report.Targets = append(j.report.Targets, t)
+	}
+	j.judgeEmptyTargets()
+}
+
+// explain says why a target is down. listed is its entry in the list of targets, or the zero value.
+func (j *judgement) explain(t *Target, listed target, severity cluster.Severity) {
+	item := j.targetKey(t.Labels)
+	c := cause{
+		reason: "unknown", text: "the reason is unknown, because this server does not list them as failing",
+		advice: "Check the server that scrapes them. A target that was removed can stay for five minutes.",
+	}
+	switch {
+	case listed.LastError != "":
+		c, t.Error = causeOf(listed), foreign(listed.LastError)
+		item += ": " + t.Error
+	case j.targets.err != nil:
+		j.skip(subjectTargets, "why they are down: %v", j.targets.err)
+	}
+
+	t.Reason = c.reason
+	j.find(Finding{Code: codeTargetDown, Severity: severity, Text: "Targets are down: " + c.text + ".", Advice: c.advice}, item)
+}
+
+// judgeEmptyTargets finds the targets from which so little arrives that no cluster is seen.
+func (j *judgement) judgeEmptyTargets() {
+	var witnesses []sample
+	for _, set := range j.sets {
+		if set.err != nil {
+			return // judgeSeries reports it.
+		}
+		witnesses = append(witnesses, set.witnesses...)
+	}
+
+	up := j.up.value
+	useful, ours, guessed := addresses(witnesses), addresses(slices.Concat(up.seen, up.selected)), addresses(up.guessed)
+	for _, s := range slices.Concat(up.selected, up.guessed, up.ofJobs) {
+		address := s.Labels.address()
+		if s.Value == 0 || useful[address] || !ours[address] && !guessed[address] {
+			continue
+		}
+		f := Finding{
+			Code: codeTargetEmpty, Severity: cluster.Warning, Text: "Targets are up, but their series show no etcd cluster.",
+			Advice: "If they are etcd or etcd-monitor, check their port, and the filters on metrics.",
+		}
+		if !ours[address] {
+			f.Severity = Info
+		}
+		j.find(f, j.targetKey(s.Labels))
+	}
+}

@@ -1,0 +1,86 @@
+package promcheck
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// releaseLabel is on the alerts of a release of the chart that is limited to its own clusters.
+const releaseLabel = "etcd_monitor_release"
+
+// unscoped returns loaded rules as they would be for all clusters, with the scope of their release. That is taken
+// from any of its rules, because some read no series of a cluster.
+func (f *facts) unscoped(loaded []loadedRule) []loadedRule {
+	if !slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.Labels[releaseLabel] != "" }) {
+		return loaded
+	}
+
+	all, scopes := slices.Clone(loaded), map[string]*promql.Selector{}
+	for i, l := range all {
+		query, scope := promql.Unscope(l.Query)
+		all[i].Query = query
+		if release := l.Labels[releaseLabel]; release != "" && !scope.Admits(labels{f.site.Label(): unheardOf}) {
+			scopes[release] = &scope
+		}
+	}
+
+	for i, l := range all {
+		all[i].scope = scopes[l.Labels[releaseLabel]]
+	}
+	return all
+}
+
+// covers reports whether a loaded alert is for the cluster of a series.
+func (f *facts) covers(c copyOf, series sample) bool {
+	return c.scope == nil || c.scope.Admits(labels{f.site.Label(): series.Labels[f.site.Label()]})
+}
+
+// judgeDuplicates finds the copies of a rule that one server evaluates for the same cluster.
+func (j *judgement) judgeDuplicates(set *setFacts, copies []copyOf) {
+	// Thanos lists the rules of all its servers, which differ in their external labels.
+	servers := map[string][]copyOf{}
+	for _, c := range filter(copies, func(c copyOf) bool { return c.likeness == same }) {
+		server := c.Labels.without("namespace", releaseLabel).String()
+		servers[server] = append(servers[server], c)
+	}
+
+	for _, list := range servers {
+		for i, a := range list {
+			for _, b := range list[:i] {
+				shared := func(w sample) bool { return j.covers(a, w) && j.covers(b, w) }
+				if a.scope == b.scope || slices.ContainsFunc(set.witnesses, shared) {
+					j.find(Finding{
+						Code: codeRulesDuplicated, Severity: cluster.Warning,
+						Text: "Rules of the set " + set.name + " are loaded more than once.",
+						Advice: "Load them from only one of these files. " +
+							"Give each release of the chart its own clusters, and `prometheusOperator.ownClustersOnly`.",
+					}, foreign(a.file), foreign(b.file))
+				}
+			}
+		}
+	}
+}
+
+// judgeCoverage finds the clusters for which no release pages, with any rule set.
+func (j *judgement) judgeCoverage() {
+	covered := map[string]bool{}
+	for _, c := range j.clusters {
+		covers := func(one copyOf) bool { return j.covers(one, c.witnesses[0]) }
+		forOthers := func(r *rule) bool {
+			return r.pages() && len(j.copies[r]) > 0 && !slices.ContainsFunc(j.copies[r], covers)
+		}
+		if !slices.ContainsFunc(c.set.rules, forOthers) {
+			covered[c.identity.String()] = true
+		}
+	}
+
+	for _, c := range filter(j.clusters, func(c *scraped) bool { return !covered[c.identity.String()] }) {
+		j.find(Finding{
+			Code: codeClusterNotCovered, Severity: cluster.Critical,
+			Text:   "These clusters are scraped, but critical alerts are loaded only for others.",
+			Advice: "Let Prometheus select the PrometheusRule of their release, or check that it has the same names for them.",
+		}, c.String())
+	}
+}

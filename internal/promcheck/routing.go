@@ -1,0 +1,232 @@
+package promcheck
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/alertmanager/matcher/compat"
+	match "github.com/prometheus/alertmanager/pkg/labels"
+
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// unheardOf is a value of a label for which no configuration has a matcher, but which passes for the name of one of our alerts.
+const unheardOf = "EtcdUnheardOf"
+
+// routing is what the configuration of Alertmanager says about the way of an alert.
+//
+// Alertmanager's own code parses and applies the matchers. Its packages config and dispatch would link
+// the clients of Kafka, AWS and Telegram, so the tree is walked here, and TestRoutesAsAlertmanager
+// compares the two.
+type routing struct {
+	Route       *route
+	Inhibitions []inhibition `yaml:"inhibit_rules"`
+	Receivers   []map[string]any
+	Times       []namedTimes `yaml:"time_intervals"`
+	MuteTimes   []namedTimes `yaml:"mute_time_intervals"`
+}
+
+type route struct {
+	Receiver string
+	Continue bool
+	Matchers matchers
+	Match    equalMatchers
+	MatchRE  regexpMatchers `yaml:"match_re"`
+	Muted    []string       `yaml:"mute_time_intervals"`
+	Active   []string       `yaml:"active_time_intervals"`
+	Routes   []route
+}
+
+type inhibition struct {
+	Source matchers `yaml:"source_matchers"`
+	Target matchers `yaml:"target_matchers"`
+	Equal  []string
+
+	SourceMatch   equalMatchers  `yaml:"source_match"`
+	SourceMatchRE regexpMatchers `yaml:"source_match_re"`
+	TargetMatch   equalMatchers  `yaml:"target_match"`
+	TargetMatchRE regexpMatchers `yaml:"target_match_re"`
+}
+
+func (i inhibition) sources() matchers {
+	return slices.Concat(i.Source, matchers(i.SourceMatch), matchers(i.SourceMatchRE))
+}
+
+func (i inhibition) targets() matchers {
+	return slices.Concat(i.Target, matchers(i.TargetMatch), matchers(i.TargetMatchRE))
+}
+
+func parseRouting(text string) (routing, error) {
+	var r routing
+	if err := parseYAML(text, &r); err != nil {
+		return routing{}, err
+	}
+	if r.Route == nil {
+		return routing{}, errors.New("the server reports no routes")
+	}
+	return r, nil
+}
+
+func (r route) matchers() matchers {
+	return slices.Concat(r.Matchers, matchers(r.Match), matchers(r.MatchRE))
+}
+
+func (r route) times() []string { return unique(slices.Concat(r.Muted, r.Active)) }
+
+// receivers describes the routes at which an alert ends.
+func (r routing) receivers(ends []route) []Receiver {
+	all := []Receiver{}
+	for _, end := range ends {
+		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.times()})
+	}
+	return all
+}
+
+func (r routing) notifies(end route) bool { return len(r.channels(end.Receiver)) > 0 }
+
+// dependsOn reports whether an alert ends at a route only because of the values of these labels.
+func (r routing) dependsOn(end route, alert labels, names ...string) bool {
+	other := alert.without()
+	for _, name := range names {
+		other[name] = unheardOf
+	}
+	return !slices.ContainsFunc(r.Route.ends(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
+}
+
+// asksFor reports whether an alert reaches a channel because of the value of a label.
+func (r routing) asksFor(alert labels, name string) bool {
+	return slices.ContainsFunc(r.Route.ends(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
+}
+
+// isHeartbeat reports whether a route is meant for the watchdog: it names it, or takes its severity to a webhook.
+func (r routing) isHeartbeat(end route, watchdog labels) bool {
+	return r.dependsOn(end, watchdog, "alertname", "kind") ||
+		r.dependsOn(end, watchdog, "severity") && slices.Equal(r.channels(end.Receiver), []string{"webhook"})
+}
+
+// awaitsWatchdog reports whether a tree has a route to a channel that is only for our watchdog.
+func (r routing) awaitsWatchdog(tree route) bool {
+	names := func(m *match.Matcher) bool { return m.Type == match.MatchEqual && m.Value == rules.WatchdogAlert }
+	below := func(child route) bool {
+		child.Receiver = cmp.Or(child.Receiver, tree.Receiver)
+		return r.awaitsWatchdog(child)
+	}
+	return slices.ContainsFunc(tree.matchers(), names) && r.notifies(tree) || slices.ContainsFunc(tree.Routes, below)
+}
+
+// ends returns the deepest routes that take an alert, each with the receiver that it has or inherits.
+func (r route) ends(alert labels, inherited string) (ends []route) {
+	if !matchAll(r.matchers(), alert) {
+		return nil
+	}
+
+	r.Receiver = cmp.Or(r.Receiver, inherited)
+	for _, child := range r.Routes {
+		below := child.ends(alert, r.Receiver)
+		if len(below) > 0 && !child.Continue {
+			return append(ends, below...)
+		}
+		ends = append(ends, below...)
+	}
+	if ends == nil {
+		return []route{r}
+	}
+	return ends
+}
+
+// channels returns the kinds of integration that a receiver has, such as slack.
+func (r routing) channels(name string) []string {
+	var kinds []string
+	for _, receiver := range filter(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name }) {
+		for key, value := range receiver {
+			if list, _ := value.([]any); len(list) > 0 && strings.HasSuffix(key, "_configs") {
+				kinds = append(kinds, strings.TrimSuffix(key, "_configs"))
+			}
+		}
+	}
+	return unique(kinds)
+}
+
+// String returns the same text for rules with the same meaning.
+func (i inhibition) String() string {
+	source, target := i.sources(), i.targets()
+	text := source.text() + " mutes " + target.text()
+	if len(i.Equal) == 0 {
+		return text
+	}
+	return text + " at equal " + strings.Join(unique(filter(i.Equal, func(name string) bool { return name != releaseLabel })), ", ")
+}
+
+// The three ways in which a route can have matchers.
+type (
+	matchers       []*match.Matcher
+	equalMatchers  matchers
+	regexpMatchers matchers
+)
+
+func matchAll(all matchers, alert labels) bool {
+	return !slices.ContainsFunc(all, func(m *match.Matcher) bool { return !m.Matches(alert[m.Name]) })
+}
+
+// name reports whether the matchers ask for an alert by its name.
+func (m *matchers) name(alert string) bool {
+	return slices.ContainsFunc(*m, func(one *match.Matcher) bool {
+		return one.Name == "alertname" && one.Matches(alert) && !one.Matches("other")
+	})
+}
+
+// text leaves out the matcher that the Prometheus Operator adds to all rules of an AlertmanagerConfig.
+func (m *matchers) text() string {
+	var all []string
+	for _, one := range *m {
+		if one.Name != "namespace" {
+			all = append(all, one.String())
+		}
+	}
+	return "{" + strings.Join(unique(all), ",") + "}"
+}
+
+// UnmarshalYAML parses a list of matchers as Alertmanager does by default.
+func (m *matchers) UnmarshalYAML(unmarshal func(any) error) error {
+	var lines []string
+	if err := unmarshal(&lines); err != nil {
+		return err
+	}
+	for _, line := range lines {
+		parsed, err := compat.FallbackMatchersParser(slog.New(slog.DiscardHandler))(line, "config")
+		if err != nil {
+			return err
+		}
+		*m = append(*m, parsed...)
+	}
+	return nil
+}
+
+// UnmarshalYAML reads values by label.
+func (m *equalMatchers) UnmarshalYAML(unmarshal func(any) error) error {
+	return (*matchers)(m).fromMap(match.MatchEqual, unmarshal)
+}
+
+// UnmarshalYAML reads regular expressions by label.
+func (m *regexpMatchers) UnmarshalYAML(unmarshal func(any) error) error {
+	return (*matchers)(m).fromMap(match.MatchRegexp, unmarshal)
+}
+
+func (m *matchers) fromMap(kind match.MatchType, unmarshal func(any) error) error {
+	var values labels
+	if err := unmarshal(&values); err != nil {
+		return err
+	}
+	for name, value := range values {
+		one, err := match.NewMatcher(kind, name, value)
+		if err != nil {
+			return err
+		}
+		*m = append(*m, one)
+	}
+	return nil
+}

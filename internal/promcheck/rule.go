@@ -1,0 +1,213 @@
+package promcheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// rule is one of our rules, as its file has it.
+type rule struct {
+	Record        string            `yaml:"record"`
+	Alert         string            `yaml:"alert"`
+	Expr          string            `yaml:"expr"`
+	For           model.Duration    `yaml:"for"`
+	KeepFiringFor model.Duration    `yaml:"keep_firing_for"`
+	Labels        map[string]string `yaml:"labels"`
+	Annotations   map[string]string `yaml:"annotations"`
+
+	group  string
+	query  promql.Query
+	normal promql.Normal
+	// fixed has the labels that all series of the rule have, with their name.
+	fixed labels
+	// kept has whether its result can have a label, by the name of that.
+	kept sync.Map
+}
+
+func (r *rule) name() string { return cmp.Or(r.Alert, r.Record) }
+
+// title tells alerts of one name apart.
+func (r *rule) title() string {
+	if r.Alert == "" {
+		return r.Record
+	}
+	return r.Alert + " (" + r.Labels["severity"] + ")"
+}
+
+func (r *rule) severity() cluster.Severity { return cluster.Severity(r.Labels["severity"]) }
+
+func (r *rule) pages() bool { return r.severity() == cluster.Critical }
+
+// standsForOthers reports whether an alert takes its labels kind and fault_severity from another one.
+func (r *rule) standsForOthers() bool { return r.isHelper() && r.Labels["kind"] == "" }
+
+func (r *rule) isHelper() bool { return r.Alert != "" && r.Labels["severity"] == "none" }
+
+// prepare sets the fields that are not in the file.
+func (r *rule) prepare(group string) (err error) {
+	r.group, r.fixed = group, labels{nameLabel: cmp.Or(r.Record, alerts), "alertname": r.Alert}
+	maps.Copy(r.fixed, r.Labels)
+
+	query := r.Expr
+	if more, ok := hiddenNeeds[r.title()]; ok {
+		query = fmt.Sprintf("(%s\n) and on () (%s)", query, more)
+	}
+	if r.query, err = promql.Parse(query); err != nil {
+		return err
+	}
+	r.normal, err = promql.Normalize(r.Expr)
+	return err
+}
+
+// readRules returns the rules of a set, as they are rendered for a site.
+func readRules(set string, site promql.Site) ([]*rule, error) {
+	text, err := rules.Render(set, rules.Options{Site: site})
+	if err != nil {
+		return nil, err
+	}
+	var file struct {
+		Groups []struct {
+			Name  string
+			Rules []*rule
+		}
+	}
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return nil, fmt.Errorf("rules %s: %w", set, err)
+	}
+
+	var all []*rule
+	for _, group := range file.Groups {
+		for _, r := range group.Rules {
+			if err := r.prepare(group.Name); err != nil {
+				return nil, fmt.Errorf("rules %s: %w", set, err)
+			}
+		}
+		all = append(all, group.Rules...)
+	}
+	return all, nil
+}
+
+// ruleSet is a rule file, with what follows from its queries.
+type ruleSet struct {
+	name  string
+	rules []*rule
+	// inputs are the scraped series that its rules, annotations and dashboards read, sorted.
+	inputs []string
+	// readers has the alerts whose expression reads an input, also through recorded series.
+	readers map[string][]string
+	// writers has the rules by the name of the series that they write.
+	writers map[string][]*rule
+}
+
+func readSet(name string, site promql.Site) (*ruleSet, error) {
+	all, err := readRules(name, site)
+	if err != nil {
+		return nil, err
+	}
+	names, err := Series(name)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &ruleSet{name: name, rules: all, readers: map[string][]string{}, writers: map[string][]*rule{}}
+	for _, r := range all {
+		s.writers[r.fixed[nameLabel]] = append(s.writers[r.fixed[nameLabel]], r)
+	}
+	for _, r := range s.writers[alerts] {
+		// The warnings about missing input read a series only to notice its absence.
+		if !strings.HasSuffix(r.Labels["kind"], "metrics_missing") {
+			s.noteReader(r.Alert, r, map[*rule]bool{})
+		}
+	}
+
+	s.inputs = slices.DeleteFunc(unique(slices.AppendSeq(names, maps.Keys(s.readers))), func(input string) bool {
+		return isWritten(input) || name != rules.Exporter && strings.HasPrefix(input, exporterPrefix)
+	})
+	return s, nil
+}
+
+// isWritten reports whether a series comes from rules, and not from a target.
+func isWritten(name string) bool {
+	return strings.Contains(name, ":") || strings.HasPrefix(name, alerts)
+}
+
+func (s *ruleSet) noteReader(alert string, r *rule, seen map[*rule]bool) {
+	if seen[r] {
+		return
+	}
+	seen[r] = true
+
+	for _, selector := range r.query.Selectors() {
+		// A record reads alerts only to keep each of them open, which needs no input of the others.
+		if r.Record != "" && selector.Name == alerts {
+			continue
+		}
+
+		input := inputOf(selector)
+		s.readers[input] = unique(append(s.readers[input], alert))
+		for _, source := range s.sources(selector) {
+			s.noteReader(alert, source, seen)
+		}
+	}
+}
+
+// sources returns the rules whose series a selector reads.
+func (s *ruleSet) sources(selector promql.Selector) []*rule {
+	return filter(s.writers[selector.Name], func(r *rule) bool { return selector.Admits(r.fixed) })
+}
+
+// supply returns whether a rule can have a result without the absent inputs and the broken rules. The
+// rules on the path to it are no source, because a rule that reads itself only prolongs a result.
+func (s *ruleSet) supply(r *rule, absent map[string]bool, broken map[*rule]bool, path ...*rule) promql.Supply {
+	path = append(path, r)
+	return r.query.Supply(func(selector promql.Selector) promql.Supply {
+		if !isWritten(selector.Name) {
+			if input := inputOf(selector); absent[input] {
+				return promql.Supply{Empty: true, Lacks: []string{input}}
+			}
+			return promql.Supply{}
+		}
+
+		supply := promql.Supply{Empty: true}
+		for _, source := range s.sources(selector) {
+			switch {
+			case !supply.Empty, slices.Contains(path, source):
+			case broken[source]:
+				supply = supply.Or(promql.Supply{Empty: true, Lacks: []string{source.name()}})
+			default:
+				supply = supply.Or(s.supply(source, absent, broken, path...))
+			}
+		}
+		return supply
+	})
+}
+
+// canHave caches [ruleSet.keeps], which walks many queries and has the same result for every target.
+func (s *ruleSet) canHave(r *rule, label string) bool {
+	kept, known := r.kept.Load(label)
+	if !known {
+		kept = s.keeps(r, label)
+		r.kept.Store(label, kept)
+	}
+	return kept.(bool)
+}
+
+// keeps reports whether the result of a rule can have a label of the scraped series.
+func (s *ruleSet) keeps(r *rule, label string, path ...*rule) bool {
+	return !slices.Contains(path, r) && r.query.Keeps(label, func(selector promql.Selector) bool {
+		return !isWritten(selector.Name) || slices.ContainsFunc(s.sources(selector), func(source *rule) bool {
+			return s.keeps(source, label, append(path, r)...)
+		})
+	})
+}

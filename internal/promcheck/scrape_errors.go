@@ -1,0 +1,113 @@
+package promcheck
+
+import (
+	"regexp"
+	"strings"
+)
+
+// cause is a reason why a scrape fails.
+type cause struct {
+	reason string
+	// pattern matches the error of Prometheus or VictoriaMetrics, and url, if it is set, the URL of the target.
+	pattern, url string
+	text, advice string
+}
+
+// status returns the pattern for responses with one of these codes.
+func status(codes string) string { return `status( code[^0-9]*| )(` + codes + `)\b` }
+
+// The first row that fits counts. TestScrapeErrors provokes the errors in a real Prometheus.
+var causes = []cause{
+	{
+		reason: "needs_http", pattern: "HTTP response to HTTPS client|does not look like a TLS handshake",
+		text: "they serve plain HTTP, but are scraped with HTTPS", advice: "Set `scheme: http` in the job.",
+	},
+	{
+		reason: "tls_unknown_ca", pattern: "signed by unknown authority",
+		text:   "their certificate is signed by an authority that Prometheus does not trust",
+		advice: "Set `tls_config.ca_file` in the job. In Kubernetes, etcd has an authority of its own.",
+	},
+	{
+		reason: "tls_name_mismatch", pattern: "certificate is (valid for|not valid for any)|any IP SANs|legacy Common Name",
+		text:   "their certificate is not valid for the address that is scraped",
+		advice: "Set `tls_config.server_name` in the job to a name in the certificate.",
+	},
+	{
+		reason: "tls_expired", pattern: "has expired or is not yet valid",
+		text: "their certificate has expired, or is not yet valid", advice: "Renew it, or correct the clock.",
+	},
+	{
+		reason: "tls_client_cert_rejected", pattern: "remote error: tls: .*certificate",
+		text:   "they require a client certificate, and got none that they accept",
+		advice: "Set `tls_config.cert_file` and `key_file` in the job to a valid certificate from the target's authority.",
+	},
+	{
+		reason: "needs_https", pattern: status("400") + "|malformed HTTP|EOF$|connection reset|server closed", url: "^http:",
+		text:   "they reject plain HTTP, and probably expect HTTPS",
+		advice: "Set `scheme: https` and `tls_config` in the job, or scrape the port of etcd's --listen-metrics-urls.",
+	},
+	{
+		reason: "needs_http", pattern: ": EOF$|server closed", url: "^https:",
+		text:   "they close the connection, as etcd does if it serves plain HTTP, but is scraped with HTTPS",
+		advice: "Set `scheme: http` in the job, unless the target's log has another reason.",
+	},
+	{
+		reason: "tls", pattern: "EOF$|connection reset|broken pipe|tls: ", url: "^https:",
+		text:   "they end the TLS connection, as etcd does if it serves plain HTTP or wants a client certificate",
+		advice: "Compare `scheme` and `tls_config` in the job with the target's settings. Its log has the reason.",
+	},
+	{
+		reason: "grpc_only", pattern: status("415"),
+		text:   "their port serves only gRPC (HTTP 415), as etcd's client port does on k3s and RKE2",
+		advice: "Scrape port 2381 with plain HTTP. On k3s and RKE2, set `etcd-expose-metrics: true` first.",
+	},
+	{
+		reason: "auth", pattern: status("401"),
+		text: "they require a login (HTTP 401)", advice: "Set or correct `authorization` or `basic_auth` in the job.",
+	},
+	{
+		reason: "denied", pattern: status("403"),
+		text: "the job's login may not read metrics (HTTP 403)", advice: "Grant it that permission, or use another login.",
+	},
+	{
+		reason: "not_found", pattern: status("404"),
+		text:   "they have no metrics at that path (HTTP 404)",
+		advice: "Correct `metrics_path` or the port in the job. etcd's peer port has no metrics.",
+	},
+	{
+		reason: "refused", pattern: "connection refused", url: `:2381(/|$)`,
+		text:   "nothing listens on port 2381 of that address; kubeadm, k3s and RKE2 open it only on 127.0.0.1",
+		advice: "If etcd runs, add the node's address to its --listen-metrics-urls; on k3s and RKE2, set `etcd-expose-metrics: true`.",
+	},
+	{
+		reason: "refused", pattern: "connection refused",
+		text: "nothing listens at their address", advice: "Start the program, or correct the address in the job.",
+	},
+	{reason: "dns", pattern: "no such host|lookup ", text: "their name cannot be resolved", advice: "Correct the name, or DNS."},
+	{
+		reason: "unreachable", pattern: "no route to host|network is unreachable",
+		text: "their host cannot be reached", advice: "Check the host, routes and firewalls.",
+	},
+	{
+		reason: "timeout", pattern: "deadline exceeded|[Tt]imeout|timed out",
+		text:   "they do not answer in time",
+		advice: "Check firewalls and network policies. If the target is only slow, raise `scrape_timeout`.",
+	},
+	{
+		reason: "limit", pattern: "limit exceeded|exceeds.*(_limit|maxScrapeSize)",
+		text:   "they exceed a limit of the job, so all their samples are discarded",
+		advice: "Raise the limit that the error names, such as `sample_limit`.",
+	},
+}
+
+// causeOf explains the error of a target.
+func causeOf(t target) cause {
+	// Words in the URL must not be taken for the error.
+	message := strings.TrimSpace(anyURL.ReplaceAllString(t.LastError, ""))
+	for _, c := range causes {
+		if regexp.MustCompile(c.pattern).MatchString(message) && regexp.MustCompile(c.url).MatchString(t.ScrapeURL) {
+			return c
+		}
+	}
+	return cause{reason: "other", text: "their scrape fails", advice: "Request their URL from the host of Prometheus."}
+}

@@ -1,0 +1,136 @@
+package promcheck
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// Series returns the sorted names of all series that the rule sets record or read, also in annotations,
+// and that their dashboards and the history read.
+func Series(sets ...string) ([]string, error) {
+	var names []string
+	for _, set := range sets {
+		ofRules, err := ruleQueries(set)
+		if err != nil {
+			return nil, err
+		}
+		ofDashboards, err := dashboardQueries(set)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, query := range slices.Concat(ofRules, ofDashboards, historyQueries(set)) {
+			read, err := promql.Metrics(query)
+			if err != nil {
+				return nil, fmt.Errorf("rules %s: %w", set, err)
+			}
+			names = append(names, read...)
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+func ruleQueries(set string) ([]string, error) {
+	all, err := readRules(set, promql.Site{})
+	if err != nil {
+		return nil, err
+	}
+
+	// A ruler that stores its series remotely reads ALERTS_FOR_STATE back when it restarts.
+	queries := []string{"ALERTS", "ALERTS_FOR_STATE"}
+	for _, r := range all {
+		queries = append(queries, r.Expr)
+		if r.Record != "" {
+			queries = append(queries, r.Record)
+		}
+		for key, text := range r.Annotations {
+			inText, err := promql.TemplateQueries(text)
+			if err != nil {
+				return nil, fmt.Errorf("%s of %s: %w", key, r.name(), err)
+			}
+			queries = append(queries, inText...)
+		}
+	}
+	return queries, nil
+}
+
+// SetOfDashboard returns the rule set with the same source as a dashboard: that of its name, and
+// otherwise the exporter's.
+func SetOfDashboard(name string) string {
+	if slices.Contains(rules.Names, name) {
+		return name
+	}
+	return rules.Exporter
+}
+
+func dashboardQueries(set string) ([]string, error) {
+	all, err := dashboards.All()
+	if err != nil {
+		return nil, err
+	}
+
+	var queries []string
+	for _, d := range all {
+		if SetOfDashboard(d.Name) != set {
+			continue
+		}
+		text, err := dashboards.JSON(d.Name, "")
+		if err != nil {
+			return nil, err
+		}
+		var tree any
+		if err := json.Unmarshal(text, &tree); err != nil {
+			return nil, fmt.Errorf("dashboard %s: %w", d.Name, err)
+		}
+		queries = append(queries, queriesIn("", tree)...)
+	}
+	return queries, nil
+}
+
+// variableQuery matches the functions that Grafana puts around the query of a variable.
+var variableQuery = regexp.MustCompile(`(?s)^(?:label_values\((.*),\s*\w+\)|query_result\((.*)\))$`)
+
+// queriesIn returns the queries of the panels, annotations and variables in the value of a key.
+func queriesIn(key string, value any) (queries []string) {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, child := range value {
+			queries = append(queries, queriesIn(key, child)...)
+		}
+	case []any:
+		for _, child := range value {
+			queries = append(queries, queriesIn(key, child)...)
+		}
+	case string:
+		if key == "expr" || key == "definition" {
+			queries = append(queries, variableQuery.ReplaceAllString(value, "$1$2"))
+		}
+	}
+	return queries
+}
+
+// historyQueries returns what internal/keep/store/prometheus reads, which is either form of a histogram.
+func historyQueries(set string) []string {
+	if set != rules.Exporter {
+		return nil
+	}
+
+	queries := []string{memberInfo}
+	for _, m := range store.Metrics {
+		queries = append(queries, m.Metric, strings.TrimSuffix(m.Metric, "_bucket"))
+		if m.Cluster != "" {
+			queries = append(queries, m.Cluster)
+		}
+	}
+	return queries
+}

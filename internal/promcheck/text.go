@@ -1,0 +1,275 @@
+package promcheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	// maxItems is the number of items of a list that the text shows. JSON has all.
+	maxItems = 5
+	// maxForeign is the maximum length of a server's message, in characters.
+	maxForeign = 400
+	// A healthy report fits into a terminal of this size, above the prompt.
+	screenRows, screenColumns = 23, 80
+)
+
+var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
+
+// foreign returns the message of a server in one short line, without the secrets that URLs may have.
+func foreign(text string) string {
+	text = strings.Join(strings.Fields(anyURL.ReplaceAllStringFunc(text, config.Masked)), " ")
+	if r := []rune(text); len(r) > maxForeign {
+		// The cause of a wrapped error is at its end.
+		return string(r[:maxForeign/2]) + "..." + string(r[len(r)-maxForeign/2:])
+	}
+	return text
+}
+
+// few returns the first items of a list, and a count in place of the others.
+func few(items []string) []string {
+	if len(items) <= maxItems+1 {
+		return items
+	}
+	return append(items[:maxItems:maxItems], fmt.Sprintf("and %d more", len(items)-maxItems))
+}
+
+func some(items []string) string { return strings.Join(few(items), ", ") }
+
+func describe(receivers []Receiver) string {
+	var all []string
+	for _, r := range receivers {
+		how := cmp.Or(strings.Join(r.Channels, ", "), "no channel")
+		if len(r.TimeIntervals) > 0 {
+			how += "; depends on the time: " + strings.Join(r.TimeIntervals, ", ")
+		}
+		all = append(all, fmt.Sprintf("%q (%s)", r.Name, how))
+	}
+	return cmp.Or(strings.Join(all, ", "), "no receiver, because `alert_relabel_configs` drops them")
+}
+
+// Text returns the report for people: the answer and what to do, and then the details.
+func (r *Report) Text() string {
+	text := r.inFull()
+	if r.Health != cluster.Healthy || rows(text) <= screenRows {
+		return text
+	}
+
+	// Notes are shortened before receivers are.
+	for _, lines := range []struct{ checked, note int }{{checked: 2, note: 2}, {checked: 2, note: 1}, {checked: 1, note: 1}} {
+		text = r.inBrief(lines.checked*screenColumns, lines.note*screenColumns)
+		if rows(text) <= screenRows {
+			break
+		}
+	}
+	return text
+}
+
+// rows returns the height of a text in a terminal that wraps long lines.
+func rows(text string) (n int) {
+	for line := range strings.Lines(text) {
+		n += 1 + max(0, len([]rune(line))-2)/screenColumns
+	}
+	return n
+}
+
+// inBrief returns a healthy report with a line for each subject, of at most so many characters.
+func (r *Report) inBrief(width, noteWidth int) string {
+	p := page{width: width}
+	p.line(r.headline())
+
+	lines := r.checked()
+	for _, severity := range severities {
+		lines = append(lines, r.reach(severity)...)
+	}
+	p.section("Checked", lines)
+
+	var notes, optional, needs []string
+	for _, f := range r.Findings {
+		sentence, _, _ := strings.Cut(f.Text, ". ")
+		notes = append(notes, sentence)
+	}
+	notes = few(append(slices.Compact(notes), r.unchecked("not checked: ")...))
+
+	for _, c := range r.Clusters {
+		for _, d := range c.CannotFire {
+			optional = append(optional, d.Alert)
+			needs = append(needs, d.Needs...)
+		}
+	}
+	if len(optional) > 0 {
+		count := display.Count(len(unique(optional)), "optional alert")
+		notes = append(notes, fmt.Sprintf("%s can fire only with: %s.", count, strings.Join(unique(needs), "; ")))
+	}
+
+	p.width = noteWidth
+	p.section("Notes", notes)
+
+	p.line("")
+	p.line("--format=json has the details.")
+	return p.String()
+}
+
+// reach sums up the routes of one severity in at most one line.
+func (r *Report) reach(severity cluster.Severity) []string {
+	all := Route{Severity: severity}
+	var receivers []string
+	for _, route := range slices.Concat(r.Routes, r.OtherRoutes) {
+		if route.Severity == severity {
+			all.Alerts = append(all.Alerts, route.Alerts...)
+			all.Clusters = append(all.Clusters, route.Clusters...)
+			receivers = append(receivers, describe(route.Receivers))
+		}
+	}
+	if len(receivers) == 0 {
+		return nil
+	}
+
+	all.Alerts, all.Clusters = unique(all.Alerts), unique(all.Clusters)
+	return []string{all.reaching(strings.Join(unique(receivers), " or "))}
+}
+
+func (r Route) reaching(receivers string) string {
+	return fmt.Sprintf("%s of %s would reach %s",
+		display.Count(len(r.Alerts), string(r.Severity)+" alert"), display.Count(len(r.Clusters), "cluster"), receivers)
+}
+
+func (r *Report) headline() string { return strings.ToUpper(string(r.Health)) + ": " + r.Summary }
+
+func (r *Report) unchecked(prefix string) (lines []string) {
+	for _, u := range r.NotChecked {
+		lines = append(lines, prefix+u.Subject+": "+u.Reason)
+	}
+	return lines
+}
+
+func (r *Report) inFull() string {
+	var p page
+	p.line(r.headline())
+	p.findings(filter(r.Findings, func(f Finding) bool { return f.Severity != Info }))
+	p.perCluster("Alerts that lack series", r.Clusters, Cluster.faults)
+	p.section("Not checked", r.unchecked(""))
+
+	checked := r.checked()
+	for _, route := range r.Routes {
+		checked = append(checked, route.reaching(describe(route.Receivers)), "  such as "+labels(route.Example).String())
+	}
+	p.section("Checked", slices.Concat(checked, r.reach(cluster.Warning), r.reach(Info)))
+
+	p.findings(r.findings(Info))
+	p.perCluster("Optional", r.Clusters, Cluster.options)
+	return p.String()
+}
+
+func (r *Report) checked() (lines []string) {
+	if len(r.Targets) > 0 {
+		up := filter(r.Targets, func(t Target) bool { return t.Up })
+		lines = append(lines, fmt.Sprintf("targets: %d of %d are up", len(up), len(r.Targets)))
+	}
+	for _, count := range r.Rules {
+		lines = append(lines, fmt.Sprintf("rules %s: %d of %d are current", count.Set, count.Current, count.Expected))
+	}
+
+	var names []string
+	for _, c := range r.Clusters {
+		names = append(names, labels(c.Labels).String())
+	}
+	if len(names) > 0 {
+		lines = append(lines, "clusters: "+some(unique(names)))
+	}
+	if len(r.Alertmanagers) > 0 {
+		lines = append(lines, "Prometheus sends alerts to "+some(r.Alertmanagers))
+	}
+	return lines
+}
+
+func (c Cluster) faults() (lines []string) {
+	for _, d := range filter(c.CannotFire, func(d Disarmed) bool { return !d.Optional }) {
+		lines = append(lines, fmt.Sprintf("%s (%s) cannot fire without %s", d.Alert, d.Severity, some(d.Lacks)))
+	}
+	if len(c.Impaired) > 0 {
+		lines = append(lines, "can fire, but may miss a case or fire wrongly: "+some(c.Impaired))
+	}
+	return lines
+}
+
+func (c Cluster) options() (lines []string) {
+	alerts, series := map[string][]string{}, map[string][]string{}
+	for _, d := range filter(c.CannotFire, func(d Disarmed) bool { return d.Optional }) {
+		needs := strings.Join(d.Needs, " and ")
+		alerts[needs], series[needs] = append(alerts[needs], d.Alert), append(series[needs], d.Lacks...)
+	}
+	for _, needs := range slices.Sorted(maps.Keys(alerts)) {
+		lacks := unique(series[needs])
+		if len(lacks) > 1 {
+			lacks = []string{lacks[0], "..."}
+		}
+		lines = append(lines, fmt.Sprintf("only with %s: %s (%s)", needs, some(unique(alerts[needs])), some(lacks)))
+	}
+
+	if len(c.WithFault) > 0 {
+		lines = append(lines, "absent until their fault, so a filter on them cannot be seen: "+some(c.WithFault))
+	}
+	if len(c.OnlyToShow) > 0 {
+		lines = append(lines, "absent, but only for dashboards and texts: "+some(c.OnlyToShow))
+	}
+	return lines
+}
+
+// page is a text in which no word of a server can start a line or steer the terminal.
+type page struct {
+	strings.Builder
+
+	width int // at which lines are cut, 0 for none
+}
+
+func (p *page) line(text string) {
+	text = textfile.Visible(strings.NewReplacer("\n", " ", "\r", " ").Replace(text))
+	if r := []rune(text); p.width > 0 && len(r) > p.width {
+		text = string(r[:p.width-3]) + "..."
+	}
+	p.WriteString(text + "\n")
+}
+
+func (p *page) section(title string, lines []string) {
+	if len(lines) == 0 {
+		return
+	}
+	p.line("")
+	p.line(title)
+	for _, line := range lines {
+		p.line("  " + line)
+	}
+}
+
+func (p *page) findings(all []Finding) {
+	for _, f := range all {
+		p.section(fmt.Sprintf("%s: %s", f.Severity, f.Text), slices.Concat(few(f.Items), []string{"-> " + f.Advice}))
+	}
+}
+
+// perCluster writes one section for all clusters that have the same lines.
+func (p *page) perCluster(title string, clusters []Cluster, linesOf func(Cluster) []string) {
+	var firsts []Cluster
+	key := func(c Cluster) string { return fmt.Sprint(c.Set, linesOf(c)) }
+	names := map[string][]string{}
+	for _, c := range clusters {
+		if names[key(c)] == nil {
+			firsts = append(firsts, c)
+		}
+		names[key(c)] = append(names[key(c)], labels(c.Labels).String())
+	}
+
+	for _, c := range firsts {
+		p.section(fmt.Sprintf("%s, rule set %s: %s", title, c.Set, some(names[key(c)])), linesOf(c))
+	}
+}
