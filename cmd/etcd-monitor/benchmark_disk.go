@@ -12,7 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 )
 
 // diskUses are the flags that benchmark disk reads. The others are about a load on a cluster.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 

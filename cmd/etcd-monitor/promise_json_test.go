@@ -21,7 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"

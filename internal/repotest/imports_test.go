@@ -38,7 +38,7 @@ var layers = []struct {
 		"collector", "benchmark", "rules", "dashboards", "internal/show/alert",
 		"internal/change/ops", "internal/change/ops/snapshot", "internal/show/diagnose", "internal/show/diagnose/top", "internal/show/explain",
 	}},
-	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/collect/diskbench"}},
+	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
 	{"wiring", []string{"internal/promcheck"}},
 	{"bundle", []string{"internal/show/bundle"}},
 	{"lost data", []string{"internal/change/recovery", "internal/change/undelete"}},
@@ -92,7 +92,7 @@ var owners = []owner{
 	{library: "go.uber.org/zap", packages: "internal/base/logging internal/testsupport/etcdtest internal/testsupport/oracle", instead: "a *slog.Logger, or logging.SilentZap"},
 	{library: "github.com/alecthomas/kingpin", packages: "internal/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator", instead: "an options struct"},
 	{library: "go.etcd.io/etcd/client", packages: "internal/collect/etcd internal/collect/observe internal/change/ops benchmark internal/testsupport/etcdtest internal/testsupport/oracle internal/testsupport/drill internal/testsupport/incident", instead: "what internal/collect/observe or internal/change/ops offers"},
-	{library: "go.etcd.io/etcd/client/pkg/v3/fileutil", packages: "internal/collect/diskbench", instead: "os"},
+	{library: "go.etcd.io/etcd/client/pkg/v3/fileutil", packages: "internal/diskbench", instead: "os"},
 	{library: "go.etcd.io/etcd/api", packages: "internal/collect/etcd internal/collect/observe internal/change/ops internal/change/ops/snapshot benchmark internal/testsupport/etcdtest internal/testsupport/etcdtest/fake internal/testsupport/drill tools/benchcompare", instead: "the types of internal/cluster"},
 	{library: "go.etcd.io/bbolt", packages: "internal/collect/datadir internal/testsupport/etcdtest", instead: "internal/collect/datadir"},
 	{library: "go.etcd.io/etcd/server", packages: "internal/testsupport/etcdtest", instead: "internal/testsupport/etcdtest, in tests", tests: true},
@@ -119,7 +119,7 @@ var owners = []owner{
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
 	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator rules internal/promcheck tools/mutate", instead: "what internal/config offers"},
 	{library: "go.yaml.in/yaml/v2", packages: "internal/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
-	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/collect/diskbench", instead: "what benchmark reports"},
+	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/diskbench", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},
 }
 
