@@ -22,7 +22,7 @@ var layers = []struct {
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
 	}},
 	{"this host", []string{"internal/host"}},
-	{"connections", []string{"internal/base/kubernetes/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/base/pushgateway", "internal/keep/backup/objectstore/access"}},
+	{"connections", []string{"internal/change/undelete/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/base/pushgateway", "internal/keep/backup/objectstore/access"}},
 	{"checks", []string{"internal/judge/check", "internal/collect/local"}},
 	{"observation", []string{"internal/collect/observe", "internal/judge/logs"}},
 	{"member metrics", []string{"internal/collect/membermetrics"}},

@@ -10,9 +10,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 )
 
 // stagePause is how long the watches of the API server and of the controllers get to deliver a stage.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes/cascade"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 )
 
 // guardKubernetes adds refusals and advice to a choice by key, if Kubernetes wrote any of its values.
