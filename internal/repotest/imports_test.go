@@ -39,7 +39,7 @@ var layers = []struct {
 		"internal/change/ops", "internal/change/ops/snapshot", "internal/show/diagnose", "internal/show/diagnose/top", "internal/show/explain",
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
-	{"wiring", []string{"internal/promcheck"}},
+	{"check of Prometheus", []string{"internal/promcheck"}},
 	{"bundle", []string{"internal/show/bundle"}},
 	{"lost data", []string{"internal/change/recovery", "internal/change/undelete"}},
 	{"remedies and ctl", []string{"internal/change/remedy", "internal/change/ctl"}},
@@ -169,7 +169,11 @@ func violations(packages []listed) []string {
 			continue
 		}
 		for _, imported := range p.Imports {
-			out = append(out, checkImport(rank, name, imported, false)...)
+			wrong := checkImport(rank, name, imported, false)
+			if wrong == nil {
+				wrong = checkFolders(name, imported)
+			}
+			out = append(out, wrong...)
 		}
 		for _, imported := range slices.Concat(p.TestImports, p.XTestImports) {
 			out = append(out, checkImport(rank, name, imported, true)...)
