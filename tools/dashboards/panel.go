@@ -65,7 +65,8 @@ func leaderTile(description, label string, queries ...string) *panel {
 	t := now("", firstOf(queries...))
 	t.Format = "table"
 	return stat("Leader", description, t).names().colors("blue").words(leaderWords).
-		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true})
+		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true}).
+		override("byRegexp", "/^(?!"+label+"$)/", property{"noValue", ""}) // A label that a site lacks must not read "unknown".
 }
 
 func lastValue() map[string]any {
