@@ -301,8 +301,11 @@ func TestCallsAreThoseOfClients(t *testing.T) {
 	digest := func(at time.Time, n float64) cluster.Digest {
 		d := cluster.Digest{At: at, Values: []cluster.DigestValue{{Name: cluster.DigestRanges, Value: 3 * n}}}
 		for _, labels := range [][]string{
-			{"etcdserverpb.Auth", "Authenticate", "OK"}, {"etcdserverpb.Auth", "Authenticate", "InvalidArgument"},
-			{"etcdserverpb.KV", "Range", "OK"}, {"etcdserverpb.Maintenance", "Status", "OK"}, {"v3lockpb.Lock", "Lock", "OK"},
+			{"etcdserverpb.Auth", "Authenticate", "OK"},
+			{"etcdserverpb.Auth", "Authenticate", "InvalidArgument"},
+			{"etcdserverpb.KV", "Range", "OK"},
+			{"etcdserverpb.Maintenance", "Status", "OK"},
+			{"v3lockpb.Lock", "Lock", "OK"},
 		} {
 			d.Values = append(d.Values, cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: labels, Value: n})
 		}

@@ -58,11 +58,13 @@ func TestPlan(t *testing.T) {
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
 			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
-			[]string{"--tls-server-name", "issue a new one"}, "",
+			[]string{"--tls-server-name", "issue a new one"},
+			"",
 		},
 		"a certificate of another CA": {
 			Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(cluster.Certificate{Kind: "server", Foreign: true}),
-			[]string{"Set --cacert", "new certificates"}, "",
+			[]string{"Set --cacert", "new certificates"},
+			"",
 		},
 		"a name that we do not expect of it": {
 			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new one",

@@ -52,8 +52,13 @@ func alone(data, listen string, more ...setting) []setting {
 	scheme, _, _ := strings.Cut(listen, ":")
 	peer := scheme + "://" + Address + ":2380"
 	return append([]setting{
-		{"name", "node-a"}, {"data-dir", data}, {"listen-client-urls", listen}, {"advertise-client-urls", scheme + "://" + Address + ":2379"},
-		{"listen-peer-urls", peer}, {"initial-advertise-peer-urls", peer}, {"initial-cluster", "node-a=" + peer},
+		{"name", "node-a"},
+		{"data-dir", data},
+		{"listen-client-urls", listen},
+		{"advertise-client-urls", scheme + "://" + Address + ":2379"},
+		{"listen-peer-urls", peer},
+		{"initial-advertise-peer-urls", peer},
+		{"initial-cluster", "node-a=" + peer},
 	}, more...)
 }
 
@@ -236,8 +241,10 @@ var installers = []installer{
 		m.enable("/usr/lib/systemd/system/etcd.service", "WorkingDirectory=/var/lib/etcd/", "EnvironmentFile=-/etc/etcd/etcd.conf", "User=etcd",
 			`ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/local/sbin/etcd"`)
 		return m.withVariables("/etc/etcd/etcd.conf", []setting{
-			{"name", "default"}, {"data-dir", dataDir + "/default.etcd"},
-			{"listen-client-urls", "http://localhost:2379"}, {"advertise-client-urls", "http://localhost:2379"},
+			{"name", "default"},
+			{"data-dir", dataDir + "/default.etcd"},
+			{"listen-client-urls", "http://localhost:2379"},
+			{"advertise-client-urls", "http://localhost:2379"},
 		}) + asEtcd + "etcd"
 	}},
 

@@ -27,8 +27,12 @@ func TestListenersDoNotHideThePeers(t *testing.T) {
 			{"listen-client-urls", secured + "," + loopback}, {"listen-client-http-urls", "https://127.0.0.1:2382"}, {"listen-metrics-urls", ""},
 		},
 		"TLS only between members": {
-			{"listen-client-urls", "http://0.0.0.0:2379"}, {"advertise-client-urls", plain},
-			{"cert-file", ""}, {"key-file", ""}, {"trusted-ca-file", ""}, {"client-cert-auth", ""},
+			{"listen-client-urls", "http://0.0.0.0:2379"},
+			{"advertise-client-urls", plain},
+			{"cert-file", ""},
+			{"key-file", ""},
+			{"trusted-ca-file", ""},
+			{"client-cert-auth", ""},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
