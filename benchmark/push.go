@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // Gateway is a Pushgateway and its credentials.

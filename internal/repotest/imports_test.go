@@ -22,7 +22,7 @@ var layers = []struct {
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
 	}},
 	{"this host", []string{"internal/host"}},
-	{"connections", []string{"internal/change/undelete/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/base/pushgateway", "internal/keep/backup/objectstore/access"}},
+	{"connections", []string{"internal/change/undelete/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/pushgateway", "internal/keep/backup/objectstore/access"}},
 	{"checks", []string{"internal/judge/check", "internal/collect/local"}},
 	{"observation", []string{"internal/collect/observe", "internal/judge/logs"}},
 	{"member metrics", []string{"internal/collect/membermetrics"}},
@@ -72,7 +72,7 @@ var pure = []string{"internal/cluster"}
 // forbidden lists imports that the layers would allow. A row also applies to the packages below
 // these directories.
 var forbidden = []struct{ from, to, why string }{
-	{from: "internal/change/ctl", to: "benchmark", why: "a backup must not depend on the benchmark: use internal/base/pushgateway"},
+	{from: "internal/change/ctl", to: "benchmark", why: "a backup must not depend on the benchmark: use internal/pushgateway"},
 }
 
 // owner lists the packages that may import a library, given as a prefix of import
@@ -98,9 +98,9 @@ var owners = []owner{
 	{library: "go.etcd.io/etcd/server", packages: "internal/testsupport/etcdtest", instead: "internal/testsupport/etcdtest, in tests", tests: true},
 	{library: "go.etcd.io/etcd/etcdctl", packages: "internal/change/ctl", instead: "the verb ctl"},
 	{library: "go.etcd.io/etcd/etcdutl", packages: "internal/change/ops/snapshot internal/testsupport/etcdtest", instead: "what internal/change/ops offers"},
-	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/base/pushgateway internal/collect/census internal/show/api internal/run/app internal/run/operator", instead: "values that collector exports"},
+	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/pushgateway internal/collect/census internal/show/api internal/run/app internal/run/operator", instead: "values that collector exports"},
 	{library: "github.com/prometheus/client_golang/api", packages: "internal/keep/store/prometheus internal/testsupport/grafanatest", instead: "a store.Archive"},
-	{library: "github.com/prometheus/common", packages: "internal/base/pushgateway rules internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
+	{library: "github.com/prometheus/common", packages: "internal/pushgateway rules internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/prometheus", packages: "internal/base/promql", instead: "internal/base/promql"},

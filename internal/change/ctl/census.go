@@ -12,12 +12,12 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 const censusHelp = "Count what a database holds, from a backup. " +

@@ -84,7 +84,7 @@ func sweepNeighbourRows() []sweepRow {
 		faults: webFaults(nil, loggedAs("request to alertmanager failed", "^502")),
 	}, {
 		// The list of groups is requested only by the command benchmark.
-		kind: "/push/metrics", sites: []string{"internal/base/pushgateway/pushgateway.go push.New", "internal/base/pushgateway/pushgateway.go webclient.New", "internal/base/pushgateway/pushgateway.go http.NewRequestWithContext"},
+		kind: "/push/metrics", sites: []string{"internal/pushgateway/pushgateway.go push.New", "internal/pushgateway/pushgateway.go webclient.New", "internal/pushgateway/pushgateway.go http.NewRequestWithContext"},
 		setUp: sweepBenchmark, act: pushState, told: sweepTexts{"answer": "pushed"},
 		faults: webFaults(func(f fake.WebFault) bool { return f.Body }, loggedAs("cannot push benchmark results", "")),
 	}, {
