@@ -160,9 +160,6 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 		return nil
 	case s.has(Unreachable):
 		return findOutWhatIsDown(s, f)
-	case f.runs && !s.has(QuorumLost) && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused):
-		return do("If "+f.Member+" is not just starting or stopping, compare the addresses at which it listens (--listen-client-urls) "+
-			"with the endpoint, and check the firewall. On its host:", "ss -ltnp")
 	}
 
 	caution, hosts := "While "+down[0]+" is down and not removed, etcd may refuse new members.", "its host"
@@ -172,7 +169,14 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	if s.has(QuorumLost) { // This is the only step that the page has.
 		caution = "Do not remove members. Bring back " + display.List(down) + "."
 	}
-	return []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
+	steps := []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
+
+	// This comes second, because a proxy, such as Docker's, keeps the peer port of a stopped member open too.
+	if f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
+		steps = append(steps, display.Do("If it runs, compare the addresses at which it listens (--listen-client-urls) with the endpoint, "+
+			"and check the firewall:", "ss -ltnp"))
+	}
+	return steps
 }
 
 // startOrRemove says what a member that has never started costs, which depends on its role.
