@@ -96,11 +96,11 @@ func merged(mapping *yaml.Node) []*yaml.Node {
 // scalar returns a value with the type that it has in version 2, where yes and off are booleans.
 func scalar(n *yaml.Node) any {
 	const longestNumber = 64
-	var typed struct{ V any }
-	if n.Style != 0 || len(n.Value) > longestNumber || yaml2.Unmarshal([]byte("v: "+n.Value), &typed) != nil {
+	var typed struct{ Value any }
+	if n.Style != 0 || len(n.Value) > longestNumber || yaml2.Unmarshal([]byte("value: "+n.Value), &typed) != nil {
 		return n.Value
 	}
-	return typed.V
+	return typed.Value
 }
 
 func shapeOf(n *yaml.Node) Shape {

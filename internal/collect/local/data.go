@@ -145,8 +145,10 @@ func ReadMemberList(ctx context.Context, m *host.Member) {
 
 	copied := m.Data
 	read, err := within(ctx, lookLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
-	if err == nil {
-		s := read.Stored.V
+	if err != nil {
+		return // The list stays unknown, and the report has the other reasons for that.
+	}
+	if s, known := read.Stored.Get(); known {
 		m.Data.Stored = cluster.Known(host.Stored{ID: s.ID, ClusterID: s.ClusterID, Members: s.Members})
 	}
 }

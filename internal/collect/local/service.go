@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -135,14 +136,15 @@ var plainPrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep", 
 
 // runsScripts reports whether a command before etcd may do anything.
 func (u *unit) runsScripts() bool {
-	if !u.scripts.OK {
-		u.scripts.OK = true
-		u.scripts.V = slices.ContainsFunc(u.before(), func(command host.Word) bool {
+	runs, known := u.scripts.Get()
+	if !known {
+		runs = slices.ContainsFunc(u.before(), func(command host.Word) bool {
 			program, _, _ := strings.Cut(strings.TrimLeft(command.Text, "@-:+!"), " ")
 			return !slices.Contains(plainPrograms, filepath.Base(program)) || strings.ContainsAny(command.Text, "$"+unresolved)
 		})
+		u.scripts = cluster.Known(runs)
 	}
-	return u.scripts.V
+	return runs
 }
 
 // before returns the commands that run before that of the service.

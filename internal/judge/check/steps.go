@@ -41,7 +41,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 		if f.mend != nil {
 			f.Steps = append(f.Steps, f.mend...)
 		} else if c.Steps != nil {
-			f.Steps = append(f.Steps, s.withoutCircle(c.Steps(&s, f), c)...)
+			f.Steps = append(f.Steps, s.withoutJustRun(c.Steps(&s, f), c)...)
 		} else if name := RunbookName(c.Runbook); name != "" {
 			f.Steps = do("Follow the runbook:", showRunbook+name)
 		}

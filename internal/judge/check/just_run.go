@@ -10,8 +10,8 @@ import (
 
 // Many steps lead to diagnose. This file keeps diagnose itself from printing the command that was just run.
 
-// withoutCircle leaves out the step that asks the members, if we just have. A client may have another way to them.
-func (s *Situation) withoutCircle(steps []display.Step, c *Check) []display.Step {
+// withoutJustRun leaves out the step that asks the members, if we just have. A client may have another way to them.
+func (s *Situation) withoutJustRun(steps []display.Step, c *Check) []display.Step {
 	asks := func(step display.Step) bool { return slices.Contains(step.Commands, askMembers) }
 	if !s.InDiagnose || c.Subject == ClientErrors || !slices.ContainsFunc(steps, asks) {
 		return steps
@@ -32,7 +32,7 @@ func (s *Situation) allOnThisHost() bool {
 
 	listed := s.Verdict.List
 	for _, m := range s.Host.Members {
-		listed = slices.Concat(listed, m.Data.Stored.V.Members)
+		listed = slices.Concat(listed, m.Data.Stored.Or(host.Stored{}).Members)
 	}
 
 	addresses := slices.Clone(s.Configured)
