@@ -49,7 +49,6 @@ func TestPage(t *testing.T) {
 	b.accessible("a healthy cluster")
 	linger(t)
 	b.picture("page-healthy", screen)
-	b.picture("status-page", screen) // its name in links from elsewhere
 
 	follower := e.Member((leaderOf(t, e) + 1) % 3)
 	etcdtest.OK(t, e.Isolate(follower.Index(), etcdtest.Cut))
