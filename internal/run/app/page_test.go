@@ -63,7 +63,7 @@ func TestPage(t *testing.T) {
 	leader := e.Member(leaderOf(t, e))
 	etcdtest.OK(t, leader.Kill())
 	t.Logf("killed: said after %v", b.await(".reasons", "Member "+leader.Name()+" does not answer."))
-	b.await(".summary", "The cluster has a quorum, but cannot afford to lose another member.")
+	b.await(".summary", "The cluster has a quorum, but it may not survive the loss of another member") // Its proxy keeps the peer port open.
 	linger(t)
 	b.picture("page-lost-leader", screen)
 	second := e.Member(leaderOf(t, e))
