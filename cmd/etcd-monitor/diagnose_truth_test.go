@@ -42,15 +42,18 @@ var faultsOfMembers = []struct {
 
 // circumstances are what each fault is paired with.
 var circumstances = map[string]func(*stage){
-	"alone":                func(*stage) {},
-	"slow disks":           (*stage).slowDisks,
-	"login":                func(s *stage) { s.login(0) },
-	"login of 1.9 s":       func(s *stage) { s.login(1900 * time.Millisecond) },
-	"login of 4.9 s":       func(s *stage) { s.login(4900 * time.Millisecond) },
-	"login without end":    func(s *stage) { s.login(time.Hour) },
-	"one client port shut": func(s *stage) { s.closePorts(fake.Refuse, 2) },
-	"client ports shut":    func(s *stage) { s.closePorts(fake.Refuse, 1, 2) },
-	"client ports dropped": func(s *stage) { s.closePorts(fake.Hang, 1, 2) },
+	"alone":                  func(*stage) {},
+	"slow disks":             (*stage).slowDisks,
+	"login":                  func(s *stage) { s.login(0) },
+	"login of 1.9 s":         func(s *stage) { s.login(1900 * time.Millisecond) },
+	"login of 4.9 s":         func(s *stage) { s.login(4900 * time.Millisecond) },
+	"login without end":      func(s *stage) { s.login(time.Hour) },
+	"one client port shut":   func(s *stage) { s.closePorts(fake.Refuse, 2) },
+	"leader's port shut":     func(s *stage) { s.closePorts(fake.Refuse, 0) },
+	"leader's port dropped":  func(s *stage) { s.closePorts(fake.Hang, 0) },
+	"all ports but one shut": func(s *stage) { s.closePorts(fake.Refuse, 0, 1) },
+	"client ports shut":      func(s *stage) { s.closePorts(fake.Refuse, 1, 2) },
+	"client ports dropped":   func(s *stage) { s.closePorts(fake.Hang, 1, 2) },
 }
 
 // TestDiagnoseSaysOnlyWhatIsTrue stages every combination of faults of the leader and two followers, in every circumstance.

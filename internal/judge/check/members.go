@@ -121,7 +121,7 @@ func addDown(s *search, m *cluster.Member) {
 	why := ""
 	switch {
 	case leads:
-		why = " The others follow it as their leader, so it runs, and only we cannot reach it."
+		why = " The others follow it as their leader, so it runs, but we do not reach its client port."
 	case refused && peerPortOpen:
 		why = " Nothing listens at its client URL, although its peer port is open."
 	case refused:

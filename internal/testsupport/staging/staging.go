@@ -62,7 +62,13 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 	for _, u := range r.Unreachable {
 		wrong = append(wrong, t.falseClaims(u.Member, u.Help)...)
 	}
-	wrong = append(wrong, t.falseClaims("", r.Summary+" "+r.NextFailure)...)
+
+	// The summary quotes findings, each of which is about its own member.
+	summary := r.Summary
+	for _, f := range r.Findings {
+		summary = strings.Replace(summary, f.Text, "", 1)
+	}
+	wrong = append(wrong, t.falseClaims("", summary+" "+r.NextFailure)...)
 	return slices.Compact(slices.Sorted(slices.Values(wrong)))
 }
 
