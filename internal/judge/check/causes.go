@@ -124,6 +124,10 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 
 // pingPeers suggests to measure the way to the member, or to the leader if all are concerned.
 func pingPeers(s *Situation, f Finding) []display.Step {
+	if f.Detail == NotConnected || f.Detail == NameUnresolved {
+		return reachThePeer(f)
+	}
+
 	v := &s.Verdict
 	target := v.Leader.Leader
 	if m := s.member(f.Member); m != nil {

@@ -117,8 +117,9 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 }, stopping(0, "EtcdMemberDown", []Check{
 	{
-		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member as its unit or manifest says.", Needs: onHostOnly,
-		Steps: fixed("Correct that line."),
+		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member as its unit or manifest says.",
+		Steps: fixed("Correct what systemd names after the status: for EXEC, the program of ExecStart= or its permissions; for USER, the user; " +
+			"for CHDIR, the WorkingDirectory=."),
 	},
 	{
 		ID: SecondManifest, Meaning: "Two files in the kubelet's directory describe the pod of a member.", Needs: onHostOnly,
@@ -134,11 +135,11 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 }))}
 
-// seenOnHost are the entries of other subjects that the host shows without a log.
+// seenOnHost are the entries that a log shows, and the host without one.
 var seenOnHost = []ID{
 	FlagUnknown, SettingInvalid, SettingsConflict, VariableConflicts, ConfigFileUnreadable, InitialClusterWrong, URLInvalid, AddressNotOfHost,
 	TokenSettingsInvalid, TimingInvalid, LoggingInvalid, TLSSettingsInvalid, CertificateFiles, DiskFull, DiskError, FileAccessDenied, DataDirLocked, DataDirUnusable,
-	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved,
+	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved, DefinitionInvalid,
 }
 
 // startAgain comes after the steps of the causes, because it belongs to their symptom.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -71,8 +72,24 @@ func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
 	return ""
 }
 
-// OfClients is the Detail of a finding of a log about connections that are known not to be between members.
-const OfClients = "clients"
+// The values of Detail in findings of logs.
+const (
+	OfClients      = "clients"         // the connections are known not to be between members
+	NotConnected   = "not connected"   // connections to a peer time out, or have no route
+	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
+)
+
+// reachThePeer is for a peer to which no connection comes about. A firewall that blocks its port often lets a ping pass.
+func reachThePeer(f Finding) []display.Step {
+	switch {
+	case f.ExplainedBy != "":
+		return nil
+	case f.Detail == NameUnresolved:
+		return do("See whether that member runs, and whether its name resolves where the others run. "+
+			"On Kubernetes, the headless service needs publishNotReadyAddresses:", "getent hosts HOST")
+	}
+	return do("See whether that host runs and still has that address. Then try its peer port from the host of another member:", "nc -vz -w 3 HOST PORT")
+}
 
 // FollowsProbes reports whether our own requests can make etcd log what the entry is about.
 func (id ID) FollowsProbes() bool {
@@ -126,6 +143,11 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 			f.Ended = last
 		}
 
+		if f.ID == MemberRemoved && !f.over() && l.stillListed(v, f.Member) {
+			f.Text = "Member " + m.Label + " has logged that it was removed, but the member list has its ID."
+			f.mend = do("Keep its data. Unless it was added again since, " + proxyRejects + " Then start it.")
+		}
+
 		if m != nil {
 			f.Member = m.Label
 		} else if !l.writer(f.Member).onThisHost {
@@ -134,6 +156,12 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		findings = append(findings, f)
 	}
 	return append(findings, l.otherReleases(e)...), slices.Concat(l.notesOnWriters(v), l.Notes)
+}
+
+// stillListed reports whether a quorum has the ID of the writer of a log in its member list.
+func (l Logs) stillListed(v *cluster.Verdict, label string) bool {
+	m := l.live(v, label)
+	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.Listed(v.List, m.ID).PeerURLs != nil
 }
 
 // showsOver reports whether what a log has shown is over now. m is nil if its member is not identified.

@@ -50,3 +50,31 @@ func TestLogsBesideLiveEvidence(t *testing.T) {
 		}
 	}
 }
+
+// etcd also logs that it was removed if a proxy rejects its requests.
+func TestRemovalIsHeldAgainstTheList(t *testing.T) {
+	for name, c := range map[string]struct {
+		id    string
+		stale bool
+		step  string
+	}{
+		"a quorum lists it":        {id: "b", step: "Keep its data"},
+		"its name has another ID":  {id: "c", step: "If it should be a member"},
+		"the list may be outdated": {id: "b", stale: true, step: "Go on only if"},
+	} {
+		e := Evidence{Verdict: cluster.Verdict{
+			List:            []cluster.ListedMember{{ID: 0xb, Name: "m", PeerURLs: []string{"http://m:2380"}}},
+			Members:         []cluster.Member{{ID: 0xb, Label: "m", Up: cluster.Known(false)}},
+			MembershipStale: cluster.Known(c.stale),
+		}}
+		l := Logs{
+			Findings: []Finding{{ID: MemberRemoved, Severity: cluster.Critical, Source: Log, Member: "m"}},
+			Members:  []LoggedMember{{Label: "m", ID: c.id}},
+		}
+
+		found, _ := l.Beside(&e)
+		if step := Advise(found, Situation{Evidence: e})[0].Steps[0]; !strings.HasPrefix(step.Text, c.step) {
+			t.Errorf("%s: %s", name, step.Text)
+		}
+	}
+}

@@ -43,15 +43,25 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 	},
 	{
 		ID: MemberRemoved, Meaning: "A member was removed from the cluster.", Runbook: "EtcdMemberDown#add-a-removed-member-again",
-		Steps: func(s *Situation, f Finding) []display.Step {
-			if own, ok := s.where().Replace(); ok {
-				return []display.Step{own}
-			}
-			return do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
-				s.setAside(f.Member, s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls="+s.peerURLsOf(f.Member)+" --promote"))...)
-		},
+		Steps: addAgain,
 	},
 })}
+
+// proxyRejects follows checkPostResponse in etcd's rafthttp, which takes any response with that status for a removal.
+const proxyRejects = "a proxy has answered for its peers with 403 Forbidden: add their addresses to its NO_PROXY."
+
+func addAgain(s *Situation, f Finding) []display.Step {
+	step, platformReplaces := s.where().Replace()
+	if !platformReplaces {
+		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
+			s.setAside(f.Member, s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls="+s.peerURLsOf(f.Member)+" --promote"))...)
+	}
+
+	if f.Source == Log && !cluster.IsFalse(s.Verdict.MembershipStale) {
+		step.Text = "Go on only if the member list lacks its ID. Otherwise, " + proxyRejects + " " + step.Text
+	}
+	return []display.Step{step}
+}
 
 // recoverData chooses between replacing a member and recovering the cluster. The step for the cluster
 // names no member, so a plan has it only once.

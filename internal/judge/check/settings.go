@@ -74,7 +74,8 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: CertificateFiles, Meaning: "A member cannot load or create its certificate or key.", Runbook: "EtcdCertificateExpiring",
-		Steps: fixed("Check that the files of --cert-file, --key-file and their --peer- forms are set, exist and belong together."),
+		Steps: fixed("Check that the files of --cert-file, --key-file and their --peer- forms are set, exist and belong together. " +
+			"In a configuration file, they are cert-file and key-file, both below client-transport-security and below peer-transport-security."),
 	},
 	{
 		ID: TokenSettingsInvalid, Meaning: "The --auth-token of a member is invalid.",

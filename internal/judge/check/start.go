@@ -77,11 +77,12 @@ func unlessStarted(steps func(*Situation, Finding) []display.Step) func(*Situati
 var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	{
 		ID: DiskFull, Meaning: "The disk of a member is full.", Runbook: "EtcdAlarmActive#a-disk-is-full",
-		Steps: fixed("Free space on its disk, without deleting anything in member/wal or member/snap:", "df -h"),
+		Steps: fixed("Free space or inodes on its disk, without deleting anything in member/wal or member/snap:", "df -h", "df -i"),
 	},
 	{
 		ID: DiskError, Meaning: "The disk of a member fails, or is read-only.",
-		Steps: fixed("On its host, see what the kernel reports about the disk:", "dmesg -T"),
+		Steps: fixed("On its host, see what the kernel reports about the disk. If nothing, and the path is read-only, "+
+			"check the mount of its container, or ProtectSystem= and ReadWritePaths= in its unit:", "dmesg -T"),
 	},
 	{
 		ID: WriteFailed, Meaning: "A member cannot create, write or delete a file in its data directory.",
@@ -90,24 +91,28 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	},
 	{
 		ID: OutOfMemory, Meaning: "A member has run out of memory.", Runbook: "EtcdMemoryHigh",
-		Steps: fixed("Raise its memory limit, and look for large reads and a large database."),
+		Steps: fixed("If it has reached a memory limit of its own, raise that, and look for large reads and a large database. "+
+			"If the whole host ran out, this shows which programs had the memory:", "dmesg -T"),
 	},
 	{
 		ID: FileAccessDenied, Meaning: "A member may not access a file, a directory or a port.",
-		Steps: fixed("Give the user of etcd access to the path in that line. After a restore as root, the data directory has the wrong owner."),
+		Steps: fixed("Give the user of etcd access to the path in that line. After a restore as root, the data directory has the wrong owner. " +
+			"If owner and mode are right, check SELinux or AppArmor. A port below 1024 needs CAP_NET_BIND_SERVICE."),
 	},
 	{
 		ID: DataDirLocked, Meaning: "Another process uses the data directory of a member, or its database is slow to open.",
-		Steps: fixed("On its host, look for a second etcd. If there is none, a large database is still being opened: give it time, also in a liveness probe.", "pgrep -a etcd"),
+		Steps: fixed("Look for a second etcd or an etcdutl, on each host that mounts its volume. If there is none, a large database is still being opened: "+
+			"give it time, also in a liveness probe, and then see whether compaction and defragmentation shrink it.", "pgrep -a etcd"),
 	},
 	{
 		ID: DataDirUnusable, Meaning: "A member cannot open its data directory, or the directory is not that of a member.",
-		Steps: fixed("Check that --data-dir and --wal-dir name directories on a mounted, local file system that supports mmap. " +
+		Steps: fixed("Check that --data-dir and --wal-dir name directories with the mode 0700, on a mounted, local file system that supports mmap. " +
 			"If the data directory has a directory proxy, which is of the v2 proxy, move that away."),
 	},
 	{
-		ID: AddressInUse, Meaning: "Another process listens on an address of a member.",
-		Steps: fixed("On its host, find that process, which is often another etcd:", "ss -ltnp"),
+		ID: AddressInUse, Meaning: "An address of a member is in use, by another process or by another of its own URLs.",
+		Steps: fixed("On its host, find that process, which is often another etcd. "+
+			"If there is none, its --listen- flags have that port twice, as with 0.0.0.0 beside another address:", "ss -ltnp"),
 	},
 	{
 		ID: ListenerFailed, Meaning: "A member can no longer accept connections on one of its addresses.",
@@ -130,7 +135,7 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	},
 	{
 		ID: JoinListDiffers, Meaning: "The --initial-cluster of a new member differs from the member list.", Runbook: "EtcdMemberUnstarted",
-		Steps: fixed("Add the member first, and give it exactly the members of this list:", showMembers),
+		Steps: fixed("Add the member first, and give it exactly the members of this list, whose host names must resolve:", showMembers),
 	},
 	{
 		ID: TooManyLearners, Meaning: "The member list has more learners than a member allows.", Runbook: "EtcdLearnerStuck",

@@ -99,6 +99,81 @@ func TestErrorsOfLibraries(t *testing.T) {
 	}
 }
 
+// Each of these lines has the words of a more usual cause, or has several.
+func TestLookalikes(t *testing.T) {
+	fatal := func(err string) string { return line(0, "fatal", "discovery failed", fmt.Sprintf(`,"error":%q`, err)) }
+	warned := func(message, err string) string {
+		return strings.Repeat(line(0, "warn", message, fmt.Sprintf(`,"remote-peer-id":"ab","error":%q`, err)), 3)
+	}
+	const (
+		prober, incoming = "prober detected unhealthy status", "rejected connection on peer endpoint"
+		plain            = "tls: first record does not look like a TLS handshake"
+		unresolved       = `failed to resolve "http://m1:2380" (lookup m1 on 192.0.2.53:53: no such host)`
+		journal          = "Mar 04 11:12:13 h "
+	)
+
+	for _, c := range []struct {
+		log        string
+		id         check.ID
+		text, step string
+	}{
+		{log: fatal("write 0.tmp: no space left on device"), id: check.DiskFull, step: "df -i"},
+		{log: fatal("open /data/.touch: read-only file system"), id: check.DiskError, step: "ProtectSystem"},
+		{log: fatal("cannot allocate memory"), id: check.OutOfMemory, text: "address space"},
+		{log: journal + "kernel: Out of memory: Killed process 7 (etcd)", id: check.OutOfMemory, step: "the whole host"},
+		{log: fatal("listen tcp :443: bind: permission denied"), id: check.FileAccessDenied, text: "its port", step: "below 1024"},
+		{log: journal + "etcd[1]: health check for peer ab could not connect: dial tcp 192.0.2.2:2380: connect: permission denied"},
+		{log: fatal("listen tcp 127.0.0.1:2379: bind: address already in use"), id: check.AddressInUse, text: "its own URLs", step: "twice"},
+		{log: fatal("fileutil: file already locked"), id: check.DataDirLocked, text: "start: another process"},
+		{
+			log: line(0, "info", "db file is flocked by another process, or taking too long", ""), id: check.DataDirLocked,
+			text: "slow to open", step: "liveness probe",
+		},
+		{log: fatal("cannot access data directory: /d exist without desired file permission"), id: check.DataDirUnusable, text: "0700"},
+		{log: fatal("wal: max entry size limit exceeded, recBytes: 634"), id: check.CorruptWAL, text: "from 3.5.7"},
+		{log: line(0, "panic", "unexpected fault address 0x7f00", ""), id: check.CorruptDatabase, text: "disk or memory fails"},
+		{log: line(0, "warn", "data-dir used by this member must be removed", ""), id: check.MemberRemoved, step: "403"},
+		{log: journal + "systemd[1]: etcd.service: Main process exited, code=exited, status=217/USER", id: check.DefinitionInvalid, step: "the user"},
+		{log: journal + "systemd[1]: etcd.service: Main process exited, code=exited, status=255/EXCEPTION", id: check.Crashed},
+
+		{log: fatal(`'true' is not a valid flag`), id: check.FlagUnknown, text: "not written as a flag"},
+		{log: fatal("failed to resolve http://m1:2380 to match --initial-cluster=m1=http://m1:2380 (" + unresolved + ")"), id: check.InitialClusterWrong, text: "not resolve"},
+		{log: fatal(`failed to resolve http://a:1 to match --initial-cluster=m=http://b:1 (resolved urls: "a" != "b")`), id: check.InitialClusterWrong, text: "not fit"},
+		{log: fatal("error validating peerURLs {}: last resolver error (" + unresolved + ")"), id: check.JoinListDiffers, text: "not resolve"},
+		{log: fatal(`error validating peerURLs {}: last resolver error (resolved urls: "a" != "b")`), id: check.JoinListDiffers, text: "member list."},
+		{
+			log: fatal("cannot listen on TLS for 192.0.2.1:2380: KeyFile and CertFile are not presented"), id: check.CertificateFiles,
+			text: "is not set", step: "below peer-transport-security",
+		},
+
+		{log: warned(incoming, `tls: "192.0.2.9" does not match any of DNSNames ["a"]`), id: check.CertificateWrongName, text: "NAT", step: "NAT"},
+		{log: warned(incoming, "x509: certificate signed by unknown authority"), id: check.CertificateOtherCA, text: "intermediate"},
+		{
+			log: warned(incoming, `x509: certificate signed by unknown authority (possibly because of "insecure algorithm SHA1-RSA")`),
+			id:  check.CertificateRejected, text: "SHA-1",
+		},
+		{log: warned(incoming, plain), id: check.PeerSchemeDiffers, text: "another program"},
+		{log: warned(incoming, plain) + warned(prober, plain), id: check.PeerSchemeDiffers, text: "only one of them uses TLS"},
+		{log: warned(prober, "dial tcp 192.0.2.2:2380: i/o timeout"), id: check.SlowNetwork, text: "another address, or a firewall", step: "peer port"},
+		{log: warned(prober, "dial tcp: lookup m2 on 192.0.2.53:53: read: connection refused"), id: check.SlowNetwork, text: "not resolve", step: "getent"},
+		{log: warned(prober, "dial tcp 192.0.2.2:2380: connect: connection refused"), id: check.PeerDown, text: "firewall"},
+		{log: line(0, "info", "aa is starting a new election at term 2", ""), id: check.CauseUnknown, text: "too few members"},
+
+		{log: "Error: etcdserver: not leader", id: check.LeaderChanged, text: "move-leader"},
+		{log: journal + "app[1]: etcd: failed to parse a JWT token: signature is invalid", id: check.TokenExpired, text: "differ in --auth-token"},
+		{log: "E0304 11:12:13.000000 1 leaderelection.go:1] failed to renew lease a/b: timed out", id: check.ControllerLostLease},
+		{log: line(0, "info", "x", "") + journal + "vault[1]: failed to renew lease: not found"},
+		{log: journal + "kubelet[1]: Failed to get status for pod etcd-h: dial tcp 192.0.2.1:6443: connect: connection refused", id: check.OtherFailure},
+		{log: "failed to pull image example.org/etcd:3.5.9: x509: certificate signed by unknown authority", id: check.OtherFailure},
+		{log: journal + "k3s[1]: server at :6443: dial tcp 127.0.0.1:2379: connect: connection refused", id: check.ConnectionRefused},
+	} {
+		r := explain(t, c.log)
+		if ids(r) != string(c.id) || !strings.Contains(r.Summary, c.text) || !strings.Contains(fmt.Sprint(r.Steps), c.step) {
+			t.Errorf("%s\ngot %q: %s %v\nwant %q with %q and %q", c.log, ids(r), r.Summary, r.Steps, c.id, c.text, c.step)
+		}
+	}
+}
+
 func TestVersionsAreNoFindings(t *testing.T) {
 	r := explain(t, begins("a", "3.5.1"))
 	if len(r.Findings) > 0 || len(r.Steps) > 0 || len(r.Versions) == 0 || !strings.HasPrefix(r.Summary, "No slow request") {

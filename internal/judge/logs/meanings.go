@@ -31,16 +31,21 @@ var meanings = []meaning{
 	},
 	{id: check.AlarmActive, detail: cluster.Corrupt, text: "The members have different data.", phrases: []string{"etcdserver: corrupt cluster"}},
 	{id: check.NoLeader, phrases: []string{"etcdserver: no leader"}},
-	{id: check.LeaderChanged, phrases: []string{"etcdserver: leader changed", "etcdserver: not leader", "due to previous leader failure"}},
+	{id: check.LeaderChanged, phrases: []string{"etcdserver: leader changed", "due to previous leader failure"}},
+	{
+		id: check.LeaderChanged, text: "A request that only the leader takes, such as move-leader, went to another member.",
+		phrases: []string{"etcdserver: not leader"},
+	},
 	{id: check.RequestTimedOut, phrases: []string{"etcdserver: request timed out"}},
 	{id: check.TooManyRequests, phrases: []string{"etcdserver: too many requests"}},
 	{id: check.RequestTooLarge, phrases: []string{"etcdserver: request is too large"}},
 	{id: check.MessageTooLarge, general: true, phrases: []string{"message larger than max"}},
 	{id: check.TooManyOperations, phrases: []string{"too many operations in txn request"}},
 	{id: check.LeaseNotFound, phrases: []string{"requested lease not found"}},
+	{id: check.TokenExpired, phrases: []string{"invalid auth token", "revision of auth store is old", "deleted a simple token"}},
 	{
-		id:      check.TokenExpired,
-		phrases: []string{"invalid auth token", "revision of auth store is old", "failed to parse a JWT token", "deleted a simple token"},
+		id: check.TokenExpired, phrases: []string{"failed to parse a JWT token"},
+		text: "A member rejects a token for the reason in that line: it has expired, or the members differ in --auth-token or its keys.",
 	},
 	{id: check.GatewayRejectsCommonName, phrases: []string{"CommonName of client sending a request against gateway"}},
 	{
@@ -76,7 +81,12 @@ var meanings = []meaning{
 	{id: check.HealthCheckNeedsCurl, phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}},
 	{id: check.CurlMissing, withoutLog: true, phrases: []string{"curl: not found"}},
 	{id: check.ClientRequestSlow, phrases: []string{"Slow etcd operation"}},
-	{id: check.ControllerLostLease, phrases: []string{"leaderelection lost", "leader election lost", "failed to renew lease"}},
+	{ // Vault and clients of DHCP have leases, too. The bracket ends the header of klog.
+		id: check.ControllerLostLease,
+		phrases: []string{
+			"leaderelection lost", "leader election lost", "] failed to renew lease", `] "failed to renew lease`, "failed to renew lease kube-",
+		},
+	},
 	{
 		id: check.CertificateExpired, general: true, text: "A certificate has expired, or a clock is wrong.",
 		phrases: []string{"certificate has expired", "expired certificate"},

@@ -21,7 +21,8 @@ var (
 // addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
 func (a *Analysis) addOtherLine(line, message []byte) bool {
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
-	m := cmp.Or(meaningOf(line, aboutEtcd), pastedProblem(line))
+	elsewhere := failsElsewhere(line)
+	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line))
 	if m != nil && m.alone && (a.sequence > 0 || containsAny(line, `":`, `",`)) {
 		return false
 	}
@@ -33,6 +34,9 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 	}
 	if m == nil {
 		return false
+	}
+	if general && elsewhere {
+		m = &noRule
 	}
 
 	r := a.clientErrors[m.sentences()]
@@ -74,6 +78,12 @@ func quoteLine(line []byte) string {
 
 func mentionsEtcd(text []byte) bool {
 	return containsAny(text, "etcd", "Etcd", "ETCD", ":2379", ":2380", "retrying of unary invoker")
+}
+
+// failsElsewhere reports whether the connection in a line is to the API server, a registry or a download, and etcd
+// is only the name of a pod, an image or a file.
+func failsElsewhere(line []byte) bool {
+	return containsAny(line, ":6443", "pull image", "pulling image", "ImagePull", "/releases/download/") && !containsAny(line, ":2379", ":2380")
 }
 
 // isPieceOfJSON recognises a part of a wrapped or indented entry, which must count as not understood.

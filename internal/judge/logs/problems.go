@@ -135,9 +135,8 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 
 	text := slices.Concat(e.Message, []byte(": "), e.Text("error"), e.Text("alarm"), e.Text("clock-drift"))
 	text = bytes.TrimSuffix(text, []byte(": "))
-	if e.Level != etcdlog.Fatal && (containsAny(text, "auth: permission denied", "etcdserver: permission denied") ||
-		hasPrefix(text, "failed to lock file", "failed to update storage version")) {
-		a.addWarning(e, text) // These only sound like problems with files or versions.
+	if e.Level != etcdlog.Fatal && soundsWorse(text) {
+		a.addWarning(e, text)
 		return
 	}
 
@@ -153,6 +152,12 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 		a.record(t, m, e, text)
 	}
 	m.lastWords.add(e, text)
+}
+
+// soundsWorse reports whether a line only has the words of a problem with files or versions.
+func soundsWorse(text []byte) bool {
+	return hasPrefix(text, "failed to lock file", "failed to update storage version") ||
+		containsAny(text, "auth: permission denied", "etcdserver: permission denied", "connect: permission denied", "connect: operation not permitted")
 }
 
 // followProcess notes whether a member serves clients, and which problems its process has outlived.

@@ -32,14 +32,23 @@ var hostProblems = []problemType{
 	},
 	{
 		id: check.OutOfMemory, level: etcdlog.Error, text: "ran out of memory",
-		phrases: []string{"out of memory", "Out of memory", "Killed process", "oom-kill", "cannot allocate memory"},
+		phrases: []string{"out of memory", "Out of memory", "Killed process", "oom-kill"},
+	},
+	{ // etcd maps 10 GiB of address space for its database, however small that is.
+		id: check.OutOfMemory, level: etcdlog.Error, phrases: []string{"cannot allocate memory"},
+		text: "could not allocate memory: its host has too little, or its address space (ulimit -v) or locked memory is limited",
+	},
+	{
+		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it may not listen on its port",
+		phrases: []string{"bind: permission denied", "bind: operation not permitted"},
 	},
 	{
 		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it cannot access a file or directory",
 		phrases: []string{"permission denied", "operation not permitted", "Access is denied", "error listing data dir"},
 	},
 	{
-		id: check.AddressInUse, level: etcdlog.Error, verb: doesNotStart, text: "another process listens on its address",
+		id: check.AddressInUse, level: etcdlog.Error, verb: doesNotStart,
+		text:    "its address is in use, by another process or by another of its own URLs",
 		phrases: []string{"address already in use", "Only one usage of each socket address"},
 	},
 	{
@@ -82,6 +91,10 @@ var dataProblems = []problemType{
 			"failed to find database snapshot file", "of the backend is missing", "does not match with snapshot", "is older than snapshot index",
 		},
 	},
+	{ // Later releases have other words.
+		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
+		text: "its write-ahead log is damaged, or has an entry that is cut off or above 10 MB, with which etcd starts from 3.5.7",
+	},
 	{
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, text: "its write-ahead log or snapshot file is damaged or incomplete",
 		phrases: []string{
@@ -104,7 +117,7 @@ var dataProblems = []problemType{
 		phrases: []string{
 			// of bbolt
 			"invalid database", "checksum error", "invalid page type", "invalid freelist page", "freepages: failed", "already freed",
-			"Page expected to be", "page expected to be", "file size too small", "unexpected fault address", "cannot free page", "above high water mark",
+			"Page expected to be", "page expected to be", "file size too small", "cannot free page", "above high water mark",
 			// of the keys
 			"cannot unmarshal event", "failed to unmarshal mvccpb", "range failed to find revision pair", "range cannot find rev", "store.keyindex: ",
 			"with an unexpected smaller revision", "got an unexpected empty keyIndex", "unexpected non-empty generations", "tombstone an existing key",
@@ -116,6 +129,10 @@ var dataProblems = []problemType{
 			"failed to unmarshal downgrade information", "downgrade target version from backend",
 		},
 		pattern: regexp.MustCompile(`^bucket \S+ does not exist`),
+	},
+	{ // etcd reads its database through mmap, so an error of the disk is a fault, too.
+		id: check.CorruptDatabase, level: etcdlog.Error, verb: hasStopped, phrases: []string{"unexpected fault address"},
+		text: "it could not read an address in memory, as when its database file is cut off or damaged, or its disk or memory fails",
 	},
 	{
 		id: check.MembershipDamaged, level: etcdlog.Fatal, verb: doesNotStart, text: "the member list in its data is damaged, or contradicts itself",
@@ -167,6 +184,11 @@ var clusterProblems = []problemType{
 	},
 	{
 		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		text:    "it cannot join, because its --initial-cluster differs from the member list, or a host name in them does not resolve",
+		phrases: []string{"last resolver error (failed to resolve"},
+	},
+	{
+		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
 		text:    "it cannot join, because its --initial-cluster differs from the member list",
 		phrases: []string{"member count is unequal", "error validating peerURLs", "no match found for existing member"},
 	},
@@ -187,7 +209,11 @@ var settingProblems = []problemType{
 	{
 		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
 		text:    "this version of etcd does not have one of its flags",
-		phrases: []string{"flag provided but not defined", "is not a valid flag", "bad flag syntax", "unrecognized feature gate"},
+		phrases: []string{"flag provided but not defined", "unrecognized feature gate"},
+	},
+	{
+		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
+		text: "one of its arguments is not written as a flag", phrases: []string{"is not a valid flag", "bad flag syntax"},
 	},
 	{
 		id: check.VariableConflicts, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
@@ -196,6 +222,10 @@ var settingProblems = []problemType{
 	{
 		id: check.AddressNotOfHost, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
 		text: "its host does not have the address on which it is to listen", phrases: []string{"bind: cannot assign requested address"},
+	},
+	{ // The outer error also says "failed to resolve" if the names have resolved, and the URLs differ.
+		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		text: "the host name in its own peer URL does not resolve", phrases: []string{`(failed to resolve "`},
 	},
 	{
 		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
@@ -290,10 +320,12 @@ var runningProblems = []problemType{
 		phrases: []string{"certificate has expired", "expired certificate"},
 	},
 	{
+		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, phrases: []string{"TLS key/cert", "KeyFile and C"},
+		text: "it is to use TLS, but a certificate or key is not set, or not where etcd looks for that setting",
+	},
+	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
-		phrases: []string{
-			"TLS key/cert", "KeyFile and C", "self-signed c", "could not get certs", "failed to find any PEM", "private key does not match",
-		},
+		phrases: []string{"self-signed c", "could not get certs", "failed to find any PEM", "private key does not match"},
 		// Errors about the data directory say so. Only those about certificates and keys come without any words.
 		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
@@ -324,9 +356,15 @@ var runningProblems = []problemType{
 			"crypto/rsa: verification error", "ECDSA verification failure", "Ed25519 verification failure", "signature algorithm specifies an",
 		},
 	},
+	{ // Go calls a CA unknown, too, if it is trusted and its signature is not accepted.
+		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		text:    "rejects a certificate that is signed with an insecure algorithm such as SHA-1, or by one that is not marked as a CA",
+		phrases: []string{"insecure algorithm", "parent certificate cannot sign"},
+	},
 	{
 		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text: "rejects a certificate from a CA that it does not trust", phrases: []string{"signed by unknown authority"},
+		text:    "rejects a certificate from a CA that it does not trust, or one that comes without its intermediate CA",
+		phrases: []string{"signed by unknown authority"},
 	},
 	{
 		id: check.CertificateNotAllowed, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
@@ -337,6 +375,11 @@ var runningProblems = []problemType{
 		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true, vague: true,
 		text:    "has connections that fail because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
+	},
+	{ // Anybody can connect to a peer port. Only the connections that the member makes are surely with a peer.
+		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true, vague: true,
+		text:    "rejects connections without TLS at its peer port, from a peer that has http for it or from another program",
+		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
 	},
 	{
 		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true,
@@ -364,6 +407,10 @@ var lastResorts = []problemType{
 		phrases: []string{"unexpected error during txn"},
 	},
 	{
+		id: check.DataDirUnusable, level: etcdlog.Fatal, verb: doesNotStart, phrases: []string{"without desired file permission"},
+		text: "its release requires that the data directory has the mode 0700",
+	},
+	{
 		id: check.DataDirUnusable, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot use its data directory",
 		phrases: []string{
 			"cannot access data directory", "cannot access member directory", "failed to list data directory",
@@ -387,6 +434,11 @@ var lastResorts = []problemType{
 	{
 		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are wrong",
 		phrases: []string{"failed to verify flags", "error verifying flags"},
+	},
+	{
+		id: check.DefinitionInvalid, kind: "crashed", level: etcdlog.Fatal, verb: doesNotStart, text: "systemd fails before it runs etcd",
+		phrases: []string{"status=203/EXEC"},
+		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // These are systemd's own; see systemd.exec(5).
 	},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
 	{id: check.Crashed, level: etcdlog.Fatal, vague: true, broad: true, phrases: []string{""}},

@@ -138,6 +138,8 @@ func (s *signs) addPeerError(peer, text []byte) {
 	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to}
 
 	switch {
+	case has("lookup "): // Whatever follows is about the DNS server, not about the peer.
+		s.timeouts.merge(one)
 	case has("connection refused"):
 		s.refusals.merge(one)
 	case has("no route to host"), has("network is unreachable"), has("no such host"), has("dial tcp") && (has("timeout") || has("timed out")):

@@ -153,15 +153,20 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 			"and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
-		f := causeFinding(cause.Network, fmt.Sprintf("The network to %s failed, or its host was down or has another address: %s.",
-			calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
-		f.To = total.timeouts.last
+		detail, text := check.NotConnected, "No connection to %s came about. Its host was down or has another address, or a firewall or the network is in the way: %s."
+		if containsAny([]byte(total.timeouts.text), "lookup ", "no such host") {
+			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
+		}
+
+		f := causeFinding(cause.Network, fmt.Sprintf(text, calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
+		f.To, f.Detail = total.timeouts.last, detail
 		return f
 
 	case byRefusals:
 		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
 		f.Member = a.members.peer(total.refusals.peer)
-		f.Text = capitalised(calledPeer(f.Member)) + " was not running, or does not listen on its peer URL: " + printable(total.refusals.text) + "."
+		f.Text = capitalised(calledPeer(f.Member)) + " was not running, does not listen on its peer URL, or is behind a firewall: " +
+			printable(total.refusals.text) + "."
 		return f
 
 	default:
@@ -211,6 +216,8 @@ func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
 		text += " Late heartbeats point to the disk or the CPU of the leader, not to the network."
 	case total.slow.n > 0 && 10*total.waits.n >= 9*total.slow.n:
 		text += " They were victims that waited for raft: suspect the CPU or the disk of their member or of the leader, or the network."
+	case total.slow.n == 0 && total.elections > 0:
+		text += " If none was won, too few members ran or reached each other. Otherwise, suspect a disk, a lack of CPU time or the network."
 	default:
 		text += " A disk, a lack of CPU time or the network can cause that."
 	}
