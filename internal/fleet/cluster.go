@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
@@ -43,7 +44,7 @@ type monitor struct {
 	stalls   *stalls
 	causes   causes
 	terms    terms
-	pauses   *pauseDetector // of the whole fleet
+	pauses   *background.Pauses // of the whole fleet
 
 	keyCounts keyCounts
 

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -94,7 +95,7 @@ type Fleet struct {
 	slots   chan struct{} // limits concurrent fetches of members' metrics
 	refills chan struct{} // the same for history from the archive
 	size    size          // members of all clusters together
-	pauses  pauseDetector
+	pauses  background.Pauses
 	base    context.Context // of all background work
 	cancel  context.CancelFunc
 	ready   atomic.Bool
@@ -141,7 +142,7 @@ func (f *Fleet) Start() {
 		return
 	}
 	f.started = true
-	f.work.Go(func() { f.pauses.run(f.base) })
+	f.work.Go(func() { f.pauses.Watch(f.base) })
 	for range maxRefills { // history is loaded after the first rounds, whose handshakes need the CPU
 		f.refills <- struct{}{}
 	}

@@ -180,7 +180,7 @@ func (m *monitor) findStalls(ctx context.Context, w Schedule) []cluster.Stall {
 	members := m.labels.all()
 	waits := m.stalls.waits.take(members)
 	for id := range waits {
-		waits[id] = slices.DeleteFunc(waits[id], m.pauses.missed)
+		waits[id] = slices.DeleteFunc(waits[id], func(w cluster.Wait) bool { return ourOwn(w, m.pauses) })
 	}
 	maps.DeleteFunc(waits, func(_ cluster.ID, list []cluster.Wait) bool { return len(list) == 0 })
 

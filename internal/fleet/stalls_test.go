@@ -247,12 +247,12 @@ func TestWaits(t *testing.T) {
 func TestOurOwnPauseIsNoStall(t *testing.T) {
 	now := time.Now()
 	wait := cluster.Wait{From: now.Add(-6 * time.Second), To: now}
-	var paused, running pauseDetector
-	paused.beat(wait.From)
-	for at := wait.From; at.Before(now); at = at.Add(beat) {
-		running.beat(at)
+	var paused, running background.Pauses
+	paused.Saw(wait.From)
+	for at := wait.From; at.Before(now); at = at.Add(background.Beat) {
+		running.Saw(at)
 	}
-	if !paused.missed(wait) || running.missed(wait) {
-		t.Errorf("gaps %v and %v", paused.gaps, running.gaps)
+	if ours, theirs := ourOwn(wait, &paused), !ourOwn(wait, &running); !ours || !theirs {
+		t.Errorf("the wait is ours after a pause: %t; it is the member's without one: %t", ours, theirs)
 	}
 }

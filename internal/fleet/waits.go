@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -15,7 +14,7 @@ import (
 )
 
 const (
-	// beat is the resolution with which we notice that time passes, and that reads are served.
+	// beat is the resolution with which we notice that reads are served.
 	beat = 250 * time.Millisecond
 	// keptReads covers at least four seconds.
 	keptReads = 16
@@ -144,49 +143,7 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
-// pauseDetector notices when this process itself did not run, as on a paused virtual machine. The answers
-// of all members then seem late.
-type pauseDetector struct {
-	mu   sync.Mutex // guards the fields below
-	last time.Time
-	gaps []cluster.Wait // of the last minutes
-}
-
-// run beats until ctx ends.
-func (p *pauseDetector) run(ctx context.Context) {
-	ticker := time.NewTicker(beat)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			p.beat(time.Now())
-		}
-	}
-}
-
-func (p *pauseDetector) beat(now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.gaps = slices.DeleteFunc(p.gaps, func(g cluster.Wait) bool { return now.Sub(g.To) > 2*cluster.MaxStallWait })
-	if !p.last.IsZero() && now.Sub(p.last) > 2*beat {
-		p.gaps = append(p.gaps, cluster.Wait{From: p.last, To: now})
-	}
-	p.last = latest(p.last, now)
-}
-
-// missed reports whether so much of a wait passed without us that the rest shows no stall.
-func (p *pauseDetector) missed(w cluster.Wait) bool {
-	p.beat(time.Now()) // after a pause, the caller may run before the ticker does
-
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	witnessed := w.To.Sub(w.From)
-	for _, g := range p.gaps {
-		if g.To.After(w.From) && g.From.Before(w.To) {
-			witnessed -= g.To.Sub(g.From)
-		}
-	}
-	return witnessed < cluster.MinStallWait
+// ourOwn reports whether so much of a wait passed while we were paused that the rest shows no stall.
+func ourOwn(w cluster.Wait, pauses *background.Pauses) bool {
+	return w.To.Sub(w.From)-pauses.Overlapping(w.From, w.To) < cluster.MinStallWait
 }

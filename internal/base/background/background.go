@@ -1,4 +1,4 @@
-// Package background runs goroutines whose owner waits for them, and lets them sleep and wake.
+// Package background runs goroutines whose owner waits for them, lets them sleep and wake, and notices pauses of the process.
 package background
 
 import "sync"

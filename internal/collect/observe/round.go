@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -27,6 +28,7 @@ type round struct {
 	// missing are advertised addresses that are tried in the background, each
 	// with its last failure.
 	missing []cluster.Answer
+	pauses  background.Pauses // of this process, while the round runs
 
 	mu     sync.Mutex // guards the fields below
 	asked  []*question
@@ -48,6 +50,7 @@ type question struct {
 func (c *Observer) startRound() startedRound {
 	c.begun.Add(1)
 	r := &round{c: c, start: time.Now()}
+	r.pauses.Saw(r.start)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.prior, r.remembered, r.rivals, r.mark = c.claim, c.list, c.rivals, c.mark
@@ -92,8 +95,11 @@ func (r *round) newQuestion(e *endpoint) *question {
 // run executes the whole round: the first pass, the follow-up questions and the
 // judgement.
 func (r *round) run(ctx context.Context) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	watching.Go(func() { r.pauses.Watch(ctx) })
 	detach := context.AfterFunc(r.c.ctx, stop) // Close ends the round
 	defer detach()
 
@@ -214,6 +220,7 @@ func (r *round) ask(ctx context.Context, q *question) {
 	var giveUp *time.Timer
 	wg.Go(func() {
 		st, fail := r.status(ctx, q)
+		r.withoutOurPause(fail)
 		r.mu.Lock()
 		q.answer.Status, q.answer.StatusFailure = st, fail
 		q.statusAt = time.Time{}
@@ -225,6 +232,7 @@ func (r *round) ask(ctx context.Context, q *question) {
 		}
 	})
 	read := q.e.ConfirmingRead(readCtx)
+	r.withoutOurPause(&read.Failure)
 	r.mu.Lock()
 	q.answer.Read = read
 	q.readAt = time.Time{}
@@ -265,25 +273,27 @@ func (r *round) observation() cluster.Observation {
 	}
 	for _, q := range r.asked {
 		if !q.checkOnly {
-			o.Answers = append(o.Answers, q.answerSoFar(now))
+			o.Answers = append(o.Answers, r.answerSoFar(q, now))
 		}
 	}
 	o.Answers = append(o.Answers, r.missing...)
 	for _, q := range r.second {
-		o.Second = append(o.Second, q.answerSoFar(now))
+		o.Second = append(o.Second, r.answerSoFar(q, now))
 	}
 	return o
 }
 
-func (q *question) answerSoFar(now time.Time) cluster.Answer {
+func (r *round) answerSoFar(q *question, now time.Time) cluster.Answer {
 	a := q.answer
 	if !q.statusAt.IsZero() {
 		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no answer yet", After: now.Sub(q.statusAt)}
+		r.withoutOurPause(a.StatusFailure)
 	}
 	if !q.readAt.IsZero() {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{
 			Reason: cluster.ReasonTimeout, Text: "no answer yet", After: now.Sub(q.readAt),
 		}}
+		r.withoutOurPause(&a.Read.Failure)
 	}
 	checkIdentity(&a)
 	return a
@@ -331,6 +341,7 @@ func (r *round) statusAgain(ctx context.Context, q *question) {
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
 	st, fail := q.e.Status(ctx)
+	r.withoutOurPause(fail)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {

@@ -181,7 +181,7 @@ var whyQuorumUnknown = map[cluster.Unknown]string{
 	cluster.UnknownProxy:             "only a proxy answers",
 	cluster.UnknownNoMemberList:      "no member returned the member list",
 	cluster.UnknownUnconfigured:      "some voting members are not reachable through any endpoint",
-	cluster.UnknownDeadlineTooShort:  "the timeout left less than two seconds for a read",
+	cluster.UnknownDeadlineTooShort:  "we had less than two seconds for a read",
 	cluster.UnknownInconclusiveReads: "reads fail, but not in a way that proves the quorum lost",
 }
 
