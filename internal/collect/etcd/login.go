@@ -194,7 +194,7 @@ type unansweredLogin struct {
 }
 
 func (e unansweredLogin) Error() string {
-	return "the login did not finish in time: " + e.why
+	return "the login did not finish: " + e.why
 }
 
 func (e unansweredLogin) Unwrap() error { return e.rejection }

@@ -61,7 +61,7 @@ func findMissingPermissions(s *search) {
 	case slices.ContainsFunc(v.Failed, rejected), slices.ContainsFunc(v.Members, readRejected):
 		s.add(LoginRejected, cluster.Warning, "", "etcd rejects our requests, because the login is missing or wrong.")
 	case len(unanswered) > 0:
-		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login does not finish in time, so etcd has neither accepted nor rejected it.")
+		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login does not finish, so etcd has neither accepted nor rejected it.")
 		f.Figures = failures(unanswered)
 	}
 
