@@ -52,6 +52,7 @@ var circumstances = map[string]func(*stage){
 	"leader's port shut":     func(s *stage) { s.closePorts(fake.Refuse, 0) },
 	"leader's port dropped":  func(s *stage) { s.closePorts(fake.Hang, 0) },
 	"all ports but one shut": func(s *stage) { s.closePorts(fake.Refuse, 0, 1) },
+	"peer ports shut":        (*stage).closePeerPorts,
 	"client ports shut":      func(s *stage) { s.closePorts(fake.Refuse, 1, 2) },
 	"client ports dropped":   func(s *stage) { s.closePorts(fake.Hang, 1, 2) },
 }
@@ -173,6 +174,13 @@ func (s *stage) closePorts(how fake.Wire, members ...int) {
 	}
 }
 
+// closePeerPorts keeps us, but not the members, from all peer ports, as many firewalls do.
+func (s *stage) closePeerPorts() {
+	for _, port := range s.peerPorts {
+		etcdtest.OK(s.t, port.Close())
+	}
+}
+
 // inject brings the members into these conditions, and waits until they have noticed.
 func (s *stage) inject(conditions ...staging.Condition) {
 	for _, member := range s.Servers() {
@@ -186,7 +194,7 @@ func (s *stage) inject(conditions ...staging.Condition) {
 		switch condition {
 		case staging.Stopped:
 			member.Kill()
-			etcdtest.OK(s.t, s.peerPorts[i].Close())
+			_ = s.peerPorts[i].Close() // A firewall may have closed it before.
 		case staging.Frozen:
 			member.Freeze()
 		case staging.Isolated:

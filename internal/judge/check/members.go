@@ -72,7 +72,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	switch {
 	case !m.Started && s.peerPortOpen(m):
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
-			"Member %s was added and has not finished joining. Its peer port is open, so it has probably been started.", m.Label)
+			"Member %s was added and has not finished joining. Its peer port accepts connections.", m.Label)
 		f.Figures, f.runs = s.peerPortFigures(m), true
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started.", m.Label).Figures = s.peerPortFigures(m)
@@ -188,9 +188,13 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 
 	remove := "etcdctl member remove " + m.ID.String()
 	switch {
-	case f.runs:
-		return []display.Step{s.lookAtMember("It joins once it has received the data. If that does not end, check that large packets " +
-			"pass between the members (MTU), and read its log. On its host:")}
+	case f.runs: // A proxy, such as Docker's, keeps the port open without a member behind it.
+		steps := []display.Step{s.lookAtMember("If it runs, it joins once it has received the data. If that does not end, read its log, " +
+			"and check that large packets pass between the members (MTU). On its host:")}
+		if cluster.IsTrue(s.Verdict.HasQuorum) {
+			steps = append(steps, display.Do("If you do not need it, remove it:", remove))
+		}
+		return steps
 	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Leave the learner " + m.Label + " for later: it has no vote, and cannot be removed without a quorum.")
 	case m.Learner:

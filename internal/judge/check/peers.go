@@ -91,12 +91,13 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 		return
 	}
 
+	// A firewall that keeps us from all peer ports gives the same failure for those that are down.
 	othersOpen, othersClosed := false, false
 	for i := range s.Verdict.Members {
-		if other := &s.Verdict.Members[i]; other != m && cluster.IsTrue(other.Up) {
+		if other := &s.Verdict.Members[i]; other != m && other.Started {
 			theirs, closed := s.closedPeerPort(other)
-			othersClosed = othersClosed || closed && theirs.Failure.Reason == port.Failure.Reason
-			othersOpen = othersOpen || s.peerPortOpen(other)
+			othersClosed = othersClosed || (closed && theirs.Failure.Reason == port.Failure.Reason)
+			othersOpen = othersOpen || (cluster.IsTrue(other.Up) && s.peerPortOpen(other))
 		}
 	}
 	if !othersOpen && (othersClosed || !m.Troubled()) {

@@ -299,8 +299,14 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 		return []display.Step{look, repair}
 	}
 
-	start := s.where().Do("Start the missing members ("+display.List(down)+") with their existing data. A leader is elected as soon as enough "+
-		"of them are back. Do not remove members, and do not use --force-new-cluster.", platform.Site.Resume)
+	// Only a refused connection shows that a process has stopped.
+	what := "Start the missing members (" + display.List(down) + ") with their existing data."
+	if slices.ContainsFunc(down, func(label string) bool { return !allFailWith(s.failedAt(s.member(label)), cluster.ReasonRefused) }) {
+		what = "Bring back the missing members (" + display.List(down) + "): check their hosts and the network, " +
+			"and start those that have stopped with their existing data."
+	}
+	start := s.where().Do(what+" A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.",
+		platform.Site.Resume)
 	return []display.Step{start, look, repair}
 }
 

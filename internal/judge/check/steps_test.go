@@ -37,7 +37,11 @@ func TestPlan(t *testing.T) {
 			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "old data", "ctl repair quorum", "docs/platforms.md"},
 			"",
 		},
-		"one has never started": {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
+		"two are silent": {
+			Of(Leaderless, Fails(cluster.ReasonTimeout), Fails(cluster.ReasonTimeout)), []string{"Bring back the missing members (m2 and m3)"}, "Start the missing",
+		},
+		"the port of a new one is open": {Of(Well, Well, Unstarted).PeerPorts("", "", ""), []string{"(MTU)", "member remove"}, "never started"},
+		"one has never started":         {Of(Leaderless, Unstarted), []string{"Start 2 with the settings", "ctl repair quorum"}, "existing data"},
 		"only a learner and a leaderless member answer": {
 			Of(Leaderless, Unasked, Unasked, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
 		},
