@@ -42,8 +42,9 @@ type Platform struct {
 	Title string
 	// Recognised says how its members are found on their host; "" if they are not.
 	Recognised string
-	// sign matches the paths, URLs and names that only this platform uses.
-	sign *regexp.Regexp
+	// sign matches the paths, URLs and names that only this platform uses. If others have copied
+	// them, secondSign must match a clue too.
+	sign, secondSign *regexp.Regexp
 	// WasRun says that our tests run its steps on the real thing. The others were taken from its source.
 	WasRun bool
 
@@ -87,9 +88,11 @@ func (n Name) row() *Platform {
 // Infer returns the platform that paths, URLs or names point to. It is unknown if none does, or if they
 // contradict each other: wrong steps would stop another etcd.
 func Infer(clues ...string) Name {
+	seen := func(sign *regexp.Regexp) bool { return slices.ContainsFunc(clues, sign.MatchString) }
+
 	var found Name
 	for i := range table {
-		if p := &table[i]; p.sign != nil && slices.ContainsFunc(clues, p.sign.MatchString) {
+		if p := &table[i]; p.sign != nil && seen(p.sign) && (p.secondSign == nil || seen(p.secondSign)) {
 			if found != "" {
 				return ""
 			}

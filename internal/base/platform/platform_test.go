@@ -98,8 +98,15 @@ func stepsOf(name Name) string {
 
 func TestInfer(t *testing.T) {
 	for clues, want := range map[string]Name{
-		"/etc/kubernetes/pki/etcd/healthcheck-client.crt":                  Kubeadm,
-		"/etc/kubernetes/pki/etcd/ca.crt":                                  "", // An external etcd has it, too.
+		"/etc/kubernetes/pki/etcd/server.crt /var/log/pods/kube-system_etcd-a_1/etcd/0.log":     Kubeadm,
+		"/etc/kubernetes/pki/etcd/server.crt /var/log/containers/etcd-a_kube-system_etcd-1.log": Kubeadm,
+		"/var/lib/rancher/rke2/server/db/etcd /var/log/pods/kube-system_etcd-a_1/etcd/0.log":    RKE2,
+
+		// Members under systemd have certificates at these paths too, often made by kubeadm.
+		"/etc/kubernetes/pki/etcd/healthcheck-client.crt":   "",
+		"/etc/kubernetes/pki/etcd/server.pem /var/lib/etcd": "",
+
+		"/etc/kubernetes/pki/etcd/ca.crt":                                  "",
 		"/var/lib/rancher/rke2/server/db/snapshots/x":                      RKE2,
 		"https://etcd-0.etcd.apps.svc.cluster.local:2380":                  Pod,
 		"/var/lib/etcd https://10.0.0.1:2379":                              "",

@@ -48,6 +48,7 @@ var table = []Platform{
 		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
 		Recognised: "a static pod with kubeadm's annotation",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
+		secondSign: regexp.MustCompile(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's names for the log of the pod
 		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Renew:      []string{"kubeadm certs renew all"},
 		Configure:  "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
