@@ -38,7 +38,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 	},
 	{
 		ID: SnapshotNeverTaken, Meaning: "The place of the backups has none of this cluster.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
-		Steps: fixed("There is no backup. This says how to take one, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
+		Steps: fixed("This says how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
 	},
 	{
 		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},

@@ -49,7 +49,7 @@ var causes = subject{name: Causes, checks: []Check{
 		Runbook: "EtcdCPUHigh", Explains: whenHeldUp,
 		Steps: func(_ *Situation, f Finding) []display.Step {
 			return do(onHost(f.Member)+", see whether other programs (us, sy), other virtual machines (st) or swapping (si) are in the way. "+
-				"If not, raise the CPU limit of its container:", showCPU)
+				"If not, raise its CPU limit, or find the clients that keep it busy, as many logins with a password do:", showCPU)
 		},
 		NoAlert: namedByEffects,
 	},

@@ -25,11 +25,15 @@ const (
 
 const rejectedCertificates = "tasks#members-reject-certificates"
 
-// whenRejected is what follows if connections fail in their handshake.
-var whenRejected = []ID{
-	Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
-	MemberWaitsForPeers,
-}
+var (
+	// whenRejected is what follows if connections fail in their handshake.
+	whenRejected = []ID{
+		Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
+		MemberWaitsForPeers,
+	}
+	// whenOursAreRejected is what follows if only those of clients fail.
+	whenOursAreRejected = []ID{Unreachable, QuorumUnknown, MemberUnknown}
+)
 
 var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{
 	{
@@ -42,10 +46,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 	},
 	{
 		ID: CertificateWrongName, Meaning: "The certificate of a member does not name its address.", Needs: []Source{Handshakes, Log},
-		Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: oursFirst(expectItsName, "Issue a new one from the CA of the cluster, with the addresses of that host; renewing keeps the wrong ones. "+
-			"If NAT lies between the members, remove that instead: etcd also checks the address from which a peer connects. "+
-			"There, this shows what it names:", "openssl x509 -noout -subject -ext subjectAltName -in FILE"),
+		Runbook: rejectedCertificates, Explains: whenRejected, Steps: mendNames,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
@@ -59,7 +60,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 		ID: CertificateOtherCA, Meaning: "The certificate of a member is from another CA than that of its peers, or than ours.",
 		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: oursFirst(trustItsCA, "Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts. "+
-			"A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
+			"While a CA is being replaced, each needs both. A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
@@ -67,17 +68,44 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 
 // These steps change a setting of ours, and leave etcd as it is.
 const (
-	expectItsName = "Use a name or an address that the certificate has in --endpoints, or set --tls-server-name to one."
+	expectItsName = "Use a name or an address that the certificate has in --endpoints, or set --tls-server-name to one that all members have."
 	trustItsCA    = "Set --cacert to the certificate of the CA that has issued those of the members."
 )
+
+const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
+
+// mendNames offers NAT as a reason only if no handshake has shown that a certificate lacks the address of its own URL.
+func mendNames(s *Situation, f Finding) []display.Step {
+	if f.Source == Handshakes || s.peersPresent(f) {
+		return oursFirst(expectItsName, "Issue a new certificate from the CA of the cluster, with the addresses of that host; "+
+			"renewing keeps the wrong ones. There, this shows what it names:", showNames)(s, f)
+	}
+
+	return []display.Step{
+		display.Do("On the host that presents the certificate, see what it names. If it lacks the address of the member's URL, "+
+			"issue a new one from the CA of the cluster; renewing keeps the wrong ones:", showNames),
+		display.Do("If the line has another address than that URL, the peer connects through NAT or a second interface. " +
+			"etcd checks that address too: let the peer connect directly, or add the address to its certificate."),
+	}
+}
+
+// peersPresent reports whether a handshake has shown the same fault in a certificate for peers, of the same member if that is known.
+func (s *Situation) peersPresent(f Finding) bool {
+	return slices.ContainsFunc(s.findings, func(other Finding) bool {
+		return other.ID == f.ID && other.Source == Handshakes && !other.forClients && (f.presenter == "" || f.presenter == other.presenter)
+	})
+}
 
 // oursFirst returns the steps for a certificate that does not fit. If it is we who reject it, other clients may well
 // accept it, and the change to etcd comes second.
 func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
 	second := "Only if other clients fail, too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
-	return func(_ *Situation, f Finding) []display.Step {
-		if !f.forClients {
+	return func(s *Situation, f Finding) []display.Step {
+		switch {
+		case !f.forClients:
 			return do(ofEtcd, commands...)
+		case s.peersPresent(f): // Its peers reject it too.
+			return []display.Step{display.Do(ours), display.Do(ofEtcd, commands...)}
 		}
 		return []display.Step{display.Do(ours), display.Do(second, commands...)}
 	}
@@ -110,7 +138,17 @@ func findExpiry(s *search) {
 			continue
 		}
 		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
+		f.sparesPeers = s.sparesPeers(c)
 	}
+}
+
+// sparesPeers reports whether a fault of the certificate is known not to concern the connections between members.
+// A server may use the same one for its peers, unless we have seen theirs, which is then judged by itself.
+func (e *Evidence) sparesPeers(c cluster.Certificate) bool {
+	forItsPeers := func(other cluster.Certificate) bool {
+		return other.Kind == "peer" && e.presenterOf(other) == e.presenterOf(c)
+	}
+	return c.Kind == "client" || (c.Kind == "server" && slices.ContainsFunc(e.Certificates, forItsPeers))
 }
 
 // findMismatches always judges the certificates of peers, because open connections can hide their
@@ -190,7 +228,7 @@ func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
 // addMismatch names no member, because a certificate that its peers reject can cut off either side.
 func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
-	f.presenter, f.forClients = s.presenterOf(c), c.Kind == "server"
+	f.presenter, f.forClients, f.sparesPeers = s.presenterOf(c), c.Kind == "server", s.sparesPeers(c)
 	return f
 }
 
@@ -280,9 +318,13 @@ func renew(s *Situation, f Finding) []display.Step {
 	}
 
 	c := slices.MinFunc(s.Certificates, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-	if c.File != "" {
-		return do("Renew the certificate. The new one is used from the next handshake on:",
-			"openssl x509 -noout -subject -issuer -dates -in "+display.ShellQuote(c.File))
+	showFile := "openssl x509 -noout -subject -issuer -dates -in " + display.ShellQuote(c.File)
+	switch {
+	case c.Kind == "ca":
+		return do("This is a CA. Let all members and clients trust the new one beside it, which takes a restart of each member. "+
+			"Only then renew the certificates that it has issued:", showFile)
+	case c.File != "":
+		return do("Renew the certificate. The new one is used from the next handshake on:", showFile)
 	}
 	return do("Renew the certificate in the way in which it was issued. Peers may use another one. This shows the one that expires first:",
 		showCertificate(c.Endpoint))

@@ -72,8 +72,9 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: RevisionInFuture, Runbook: "EtcdRevisionWentBack",
-		Meaning: "A client knows a newer revision than the member, as after a restore.",
-		Steps:   fixed("Restart the client."),
+		Meaning: "A client asked for a revision that the member has not reached: the cluster was restored, the member is behind or has other " +
+			"data than the rest, or the number is wrong.",
+		Steps: fixed("Compare the revisions of the members. If they agree and the cluster was restored, restart the client:", showRevisions),
 	},
 	{
 		ID: NoLeader, Runbook: "EtcdQuorumLost", Steps: askFromClient,
@@ -81,12 +82,12 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: LeaderChanged, Runbook: "EtcdLeaderFlapping", Steps: askFromClient,
-		Meaning: "The leader changed during a request. Once is normal when a member restarts; often is not.",
+		Meaning: "The leader changed during a request, or one for the leader reached a follower. Once is normal when a member restarts; often is not.",
 	},
 	{
 		ID: RequestTimedOut, Runbook: "EtcdProposalsFailing", Steps: askFromClient,
-		Meaning: "The member took a request but could not finish it in time: a slow disk, a slow link or no quorum. A write may still have " +
-			"happened.",
+		Meaning: "The member took a request but could not finish it in time: a slow disk, overload, a slow link or no quorum. A write may " +
+			"still have happened.",
 	},
 	{
 		ID: TooManyRequests, Runbook: "EtcdApplyLag", Steps: askFromClient,
@@ -110,15 +111,16 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: LeaseNotFound, Steps: askFromClient,
-		Meaning: "A lease expired or was revoked before its client used it, and its keys are gone. The client was paused or cut off, or etcd " +
-			"stalled.",
+		Meaning: "A lease has expired or was revoked, with its keys, or its ID is wrong. If its client was still renewing it, that was " +
+			"paused or cut off, or etcd stalled.",
 	},
 	{
 		ID: TokenExpired,
 		Meaning: "The client's token has expired (--auth-token-ttl, by default after 300 s without use), or is from before a restart or a change " +
 			"of users. That does no harm if the client logs in again.",
 		Steps: fixed("If the client keeps failing, restart it. Each member counts that time for itself, so a client that changes between " +
-			"members meets this more often. To see it less, raise --auth-token-ttl."),
+			"members meets this more often. To see it less, raise --auth-token-ttl. With JWT, the time is ttl in --auth-token, " +
+			"and all members need the same keys."),
 	},
 	{
 		ID: GatewayRejectsCommonName,
@@ -129,17 +131,18 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      ClientLoginFailed,
 		Meaning: "Authentication is on, and the client sent no user, or a wrong name or password.",
-		Steps:   fixed("Correct the client's user and password."),
+		Steps:   fixed("Correct the client's user and password. The name in its certificate counts as a user only with --client-cert-auth."),
 	},
 	{
 		ID:      ClientPermissionDenied,
 		Meaning: "The user has no role that allows this request.",
-		Steps:   fixed("Compare the key with the user's roles: etcdctl user get USER, etcdctl role get ROLE."),
+		Steps: fixed("Compare the key with the user's roles: etcdctl user get USER, etcdctl role get ROLE. " +
+			"Without a password, the user is the name in its certificate (CN)."),
 	},
 	{
 		ID:      AuthNotEnabled,
 		Meaning: "The client has a password, but etcd asks for none.",
-		Steps:   fixed("If etcd should ask for one, enable authentication."),
+		Steps:   fixed("If etcd should ask for one, give every client a user first, and then enable authentication."),
 	},
 	{
 		ID: ClientUsesLearner, Runbook: "EtcdLearnerStuck",
@@ -148,7 +151,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: LearnerNotPromoted, Runbook: "EtcdLearnerStuck", Steps: askFromClient,
-		Meaning: "A learner has to catch up and be promoted, once, before the next member can join.",
+		Meaning: "The member to promote is still behind or votes already, or a learner has to be promoted or removed before the next can join.",
 	},
 	{
 		ID: MemberChangeRejected, Runbook: "EtcdMemberDown", Steps: askFromClient,
@@ -157,7 +160,8 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID: MemberExists, Runbook: replaceAMember,
 		Meaning: "The cluster already has a member with that address.",
-		Steps:   fixed("Remove the old member before you add it again."),
+		Steps: fixed("Look it up with etcdctl member list. If it is unstarted, it was added already: start it. If it runs, correct the address. " +
+			"Remove it only if its data is lost."),
 	},
 	{
 		ID:      MemberNotFound,
@@ -190,7 +194,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      RootUserNeeded,
 		Meaning: "While authentication is on, the user root and its role cannot be removed.",
-		Steps:   fixed("Turn authentication off first."),
+		Steps:   fixed("Keep both. To lock out those who know its password, change that with etcdctl user passwd root."),
 	},
 	{
 		ID:      RequestCanceled,
@@ -205,8 +209,8 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID: PathNotFound,
 		Meaning: "The client asked for an HTTP path that etcd does not serve: the v2 API, which is off by default since 3.4 and gone in 3.6, " +
-			"/v3alpha, or the gRPC gateway while that is off.",
-		Steps: fixed("Make the client use /v3, and check enable-grpc-gateway."),
+			"/v3alpha, the gRPC gateway while that is off, or any API at the port for peers or metrics.",
+		Steps: fixed("Make the client use /v3 at the client port, and check enable-grpc-gateway."),
 	},
 	{
 		ID: ServerStopped, Runbook: "EtcdMemberRestarting", Steps: askFromClient,
@@ -241,7 +245,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID: ControllerLostLease, Runbook: "EtcdWALFsyncSlow", Steps: askFromClient,
 		Meaning: "A controller of Kubernetes could not renew its lease through the API server in time, and exits. That is its own election, not " +
-			"etcd's, but a slow etcd is the usual reason.",
+			"etcd's. The usual reasons are a slow etcd, an API server that is down or out of reach, and too little CPU time.",
 	},
 	{
 		ID:      ClientTLSRejected,
@@ -255,7 +259,8 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: ConnectionRefused, Runbook: "EtcdMemberDown", Steps: askFromClient,
-		Meaning: "Nothing listens at that address: the member is down, or the address is wrong.",
+		Meaning: "Nothing listens at that address: the member is down, the address is wrong or not in its --listen-client-urls, " +
+			"or a firewall rejects the client.",
 	},
 	{
 		ID: AddressUnreachable, Runbook: "EtcdClusterUnreachable", Steps: askFromClient,
@@ -273,8 +278,8 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID:      TooManyPings,
-		Meaning: "The client sends keepalives more often than --grpc-keepalive-min-time allows.",
-		Steps:   fixed("Lengthen the client's keepalive interval."),
+		Meaning: "The client sends keepalives more often than --grpc-keepalive-min-time allows, or while it has no request open.",
+		Steps:   fixed("Lengthen the client's keepalive interval, and turn off its PermitWithoutStream."),
 	},
 	{
 		ID: ClientDeadline, Steps: askFromClient,

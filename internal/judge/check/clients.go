@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -32,7 +33,7 @@ var clients = subject{name: Clients, detectors: []func(*search){eachMember(findS
 	{
 		ID: MembersIdle, Meaning: "Some voting members carry nearly all the load of the clients.", Needs: []Source{MemberMetrics},
 		Limits: fmt.Sprintf("One has at least %d requests a second or watchers, and another less than %.0f %% of that.", busyMember, 100*idleFraction),
-		Steps:  fixed("Clients stay with the member to which they connected: check that they know all endpoints, and restart them to spread the load."),
+		Steps:  spreadClients,
 	},
 	{
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
@@ -71,6 +72,14 @@ func findIdleMembers(s *search) {
 	if len(idle) > 0 {
 		s.add(MembersIdle, cluster.Info, "", "Hardly any client uses %s, so the other members carry all reads and watches.", strings.Join(idle, " or "))
 	}
+}
+
+func spreadClients(s *Situation, _ Finding) []display.Step {
+	if cluster.IsTrue(s.Kubernetes) {
+		return do("If each API server uses only the member on its own host, as with kubeadm, check that the one beside the idle member runs. " +
+			"Otherwise, check that their --etcd-servers has all members.")
+	}
+	return do("Clients stay with the member to which they connected: check that they know all endpoints, and restart them to spread the load.")
 }
 
 // clientLoad is the larger of the requests a second and the watchers of a voting member.

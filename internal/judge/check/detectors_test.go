@@ -134,6 +134,14 @@ func TestClients(t *testing.T) {
 	})
 }
 
+// Another program may share the cluster with Kubernetes.
+func TestANewerLibraryIsNotTakenForTheAPIServers(t *testing.T) {
+	all := ForKubernetes(Of(Runs("3.5.23")), "3.5", "3.6").Findings()
+	if slices.ContainsFunc(all, func(f check.Finding) bool { return f.ID == check.TooOldForKubernetes }) {
+		t.Error(outline(all))
+	}
+}
+
 func TestCertificates(t *testing.T) {
 	type certificate = cluster.Certificate
 	ours := certificate{Kind: "ca", File: "ca.crt", Subject: "CN=ca", KeyID: "01"}

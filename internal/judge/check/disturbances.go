@@ -40,7 +40,8 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	},
 	{
 		ID: ClockDrift, Meaning: "The clocks of two members differ by more than a second, or a probe between them took that long.", Needs: inLog,
-		Runbook: "EtcdPeerRoundTripSlow", Steps: fixed("On each host, see whether the clock is synchronised:", "timedatectl"),
+		Runbook: "EtcdPeerRoundTripSlow",
+		Steps:   fixed("On each host, see whether the clock is synchronised. If so, one of the members or the link between them is overloaded:", "timedatectl"),
 	},
 	{
 		ID: AuthRevisionOld, Meaning: "A member rejects writes as older than its users and roles, which other members may have applied.", Needs: inLog,
@@ -50,13 +51,13 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: FileDescriptorsExhausted, Meaning: "A member has run out of file descriptors.", Needs: inLog,
 		Runbook: "EtcdFileDescriptorsNearLimit", Explains: []ID{MemberDown, Unreachable},
-		Steps: fixed("Raise its limit, and find the client that leaks connections."),
+		Steps: fixed("Raise its limit. If its connections keep growing in number, find the client that leaks them."),
 	},
 	{
 		ID: CertificateNotAllowed, Meaning: "A member rejects a certificate whose name is not among those that it allows.", Needs: inLog,
 		Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: fixed("Compare its names with --peer-cert-allowed-cn, --peer-cert-allowed-hostname and --client-cert-allowed-hostname:",
-			"openssl x509 -noout -subject -ext subjectAltName -in FILE"),
+			showNames),
 	},
 	{
 		ID: CertificateRejected, Meaning: "Connections of a member fail because a certificate is missing or rejected.", Needs: inLog,

@@ -48,8 +48,9 @@ type Finding struct {
 
 	harms bool // its member works, and may not after the next restart or connection
 
-	presenter  string // the member that presents the certificate, if that is known
-	forClients bool   // it does so at a client URL, which other members do not use
+	presenter   string // the member that presents the certificate, if that is known
+	forClients  bool   // it does so at a client URL, which other members do not use
+	sparesPeers bool   // the members use other certificates between them
 
 	mayCause []ID           // for a known defect
 	mend     []display.Step // in place of the steps of the entry, with the paths of this host

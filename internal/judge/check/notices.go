@@ -57,12 +57,12 @@ var notices = subject{name: Notices, checks: logged([]Check{
 	{
 		ID:      SharedPort,
 		Meaning: "HTTP and gRPC share a port, as by default.",
-		Steps:   fixed("Under heavy load, consider --listen-client-http-urls."),
+		Steps:   fixed("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and clients of the gateway must then use that port."),
 	},
 	{
 		ID:      DefaultDataDir,
 		Meaning: "The data directory is the default one, below the working directory.",
-		Steps:   fixed("Set --data-dir if the data must last."),
+		Steps:   fixed("If the data must last, stop the member, move that directory, and set --data-dir to it. With only the flag, it starts empty."),
 	},
 	{
 		ID:      ConfigFileOverrides,
@@ -72,12 +72,12 @@ var notices = subject{name: Notices, checks: logged([]Check{
 	{
 		ID:      DefaultName,
 		Meaning: "The member has no name of its own.",
-		Steps:   fixed("In a cluster, set --name."),
+		Steps:   fixed("In a cluster, set --name. Without --data-dir, that also changes the directory in which etcd looks for its data."),
 	},
 	{
 		ID:      DataDirOpen,
 		Meaning: "Other users can enter the data directory.",
-		Steps:   fixed("Set its mode to 700."),
+		Steps:   fixed("If the user of etcd owns it, set its mode to 700."),
 	},
 	{
 		ID: SlowLine, Runbook: "EtcdSlowApplies",

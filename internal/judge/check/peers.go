@@ -33,15 +33,15 @@ var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClose
 	},
 	{
 		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL leads to its own host only.", Needs: []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("Before you add a member on another host"),
 	},
 	{
 		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on another host than its client URLs.", Needs: []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL,
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("If it has moved"),
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that we reach over the network advertises only addresses of each client's own host.",
-		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that they reach."),
+		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that its clients reach."),
 	},
 	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
 	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader sends heartbeats late."),
@@ -106,7 +106,7 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 
 	state := "answers clients, but"
 	if !m.Started {
-		state = "has never started, and"
+		state = "has not joined, and"
 	}
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
 		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing answers at its peer URL"), cluster.SafeEndpoint(port.URL))
@@ -191,10 +191,13 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 	case m != nil && !m.Started:
 		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd runs, and whether --listen-peer-urls has this address:")}
 	}
-	return do(onHost(f.Member)+", compare the addresses at which etcd listens with its peer URL:", "ss -ltnp")
+	return do(onHost(f.Member)+", compare the addresses at which etcd listens with its peer URL. If they agree, a firewall rejects us:", "ss -ltnp")
 }
 
-func updatePeerURL(s *Situation, f Finding) []display.Step {
-	return do("Let it listen at an address that the others can reach (--listen-peer-urls), then put that into the member list:",
-		s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
+// updatePeerURL begins with a condition, because the peer URL may work as it is, and a wrong one cuts the member off.
+func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
+	return func(s *Situation, f Finding) []display.Step {
+		return do(when+", let it listen at an address that the others can reach (--listen-peer-urls). With TLS, its certificate must name that. "+
+			"Then put it into the member list:", s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
+	}
 }

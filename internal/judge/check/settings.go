@@ -38,11 +38,13 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: VariableConflicts, Meaning: "A setting of a member is both a flag and an environment variable.",
-		Steps: fixed("Remove the flag or the variable in that line. A unit often reads variables from a file."),
+		Steps: fixed("Remove the flag or the variable in that line. If they differ, keep the value with which the member has run. " +
+			"A unit often reads variables from a file."),
 	},
 	{
 		ID: ConfigFileUnreadable, Meaning: "The configuration file of a member is missing, or is not the YAML that etcd expects.",
-		Steps: fixed("Check the path of --config-file, and the syntax of the file. URLs are one string with commas, and durations are in nanoseconds."),
+		Steps: fixed("Check the path of --config-file, and the syntax of the file. URLs are one string with commas. " +
+			"Times are numbers: milliseconds for heartbeat-interval and election-timeout, and nanoseconds in place of values such as 5s."),
 	},
 	{
 		ID: InitialClusterWrong, Meaning: "The --initial-cluster of a member does not fit its name or its peer URLs.",

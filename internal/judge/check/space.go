@@ -59,7 +59,8 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		Alert: "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
 		AlertDiffers: "The alert waits two hours, because it is for all clusters, and does not know how often they are compacted.",
 		Explains:     []ID{DatabaseFillingUp},
-		Steps: fixed("Find out whether the API servers still compact etcd: the flag must be missing or not 0, and the log without errors about it.",
+		Steps: fixed("Find out whether the API servers still compact etcd: the flag must be missing or not 0, and the log without errors about it. "+
+			"If it is 0 on purpose, the members need --auto-compaction-retention.",
 			"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval",
 			"kubectl -n kube-system logs -l component=kube-apiserver --tail=-1 | grep -i compact"),
 	},

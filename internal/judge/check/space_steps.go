@@ -181,9 +181,13 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 // whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
 // is nearly full and still accepts writes.
 func whatFills(s *Situation) display.Step {
+	remedy := "the current keys fill it: delete those that are not needed"
+	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
+		remedy = "objects or the writes of the last minutes fill it: delete needless objects with kubectl or stop the writer,"
+	}
+
 	return display.Step{
-		Text: "If a database is still large then, the current keys fill it: delete those that are not needed and run " +
-			"this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
+		Text: "If a database is still large then, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
 			" This shows the largest prefixes, and changes nothing:",
 		Commands: []string{s.ctl("repair nospace --dry-run")},
 	}

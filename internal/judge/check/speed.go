@@ -46,12 +46,12 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtDisk,
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps standing still for seconds.", Needs: []Source{ClientAPI, MemberMetrics},
@@ -190,6 +190,14 @@ func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool
 
 func lookAtDisk(_ *Situation, f Finding) []display.Step {
 	return do(onHost(f.Member)+", see whether other programs keep the disk busy, or whether it is slow by itself:", showDisk)
+}
+
+// lookAtSyncs also leads to the processor while the cause is open, because a member that waits for it measures slow syncs.
+func lookAtSyncs(s *Situation, f Finding) []display.Step {
+	if f.ExplainedBy != "" {
+		return lookAtDisk(s, f)
+	}
+	return append(lookAtDisk(s, f), display.Do("If the disk is fast, see whether the member has to wait for the CPU:", showCPU))
 }
 
 func lookAtDiskAndCPU(_ *Situation, f Finding) []display.Step {

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -22,6 +24,7 @@ func TestPlan(t *testing.T) {
 	full := cluster.Alarm{Member: 1, Type: cluster.NoSpace}
 	uneven := Of(Holds(1<<20), Holds(0.99*GiB), Holds(0.99*GiB))
 	otherRevision := func(v *View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
+	usedByKubernetes := func(v *View) { v.Kubernetes = cluster.Known(true) }
 	lagUnknown := func(a *cluster.Answer, l *cluster.ListedMember) {
 		Learner(a, l)
 		a.Status.Applied = cluster.Opt[uint64]{}
@@ -62,8 +65,8 @@ func TestPlan(t *testing.T) {
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
 			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
-			[]string{"--tls-server-name", "issue a new one"},
-			"",
+			[]string{"--tls-server-name", "Only if other clients fail, too: issue a new certificate"},
+			"NAT",
 		},
 		"a certificate of another CA": {
 			Of(Fails(cluster.ReasonTLSUnknownCA)).Presents(cluster.Certificate{Kind: "server", Foreign: true}),
@@ -71,11 +74,29 @@ func TestPlan(t *testing.T) {
 			"",
 		},
 		"a name that we do not expect of it": {
-			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new one",
+			Of(Well, Well, Killed).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}), nil, "a new certificate",
 		},
 		"a peer's certificate for another name": {
-			Three().Presents(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new one"}, "--tls-server-name",
+			Three().Presents(cluster.Certificate{Kind: "peer", MissingName: "m1"}), []string{"Issue a new certificate"}, "--tls-server-name",
 		},
+		"one certificate for clients and peers": {
+			Of(Fails(cluster.ReasonTLSNameMismatch), Well, Well).Presents(
+				cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"},
+				cluster.Certificate{Kind: "peer", Endpoint: "http://m1:2380", MissingName: "m1"}),
+			[]string{"--tls-server-name", "a new certificate"},
+			"Only if",
+		},
+		"a CA expires": {
+			Three().Presents(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
+			[]string{"trust the new one beside it", "Only then renew"},
+			"next handshake",
+		},
+
+		"a peer URL that may be meant":  {Of(Well, Well, Listed("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
+		"slow syncs":                    {SlowSyncs(cluster.DigestWALFsync), []string{"iostat", "vmstat"}, ""},
+		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).SlowFor(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},
+		"an idle member of Kubernetes":  {Watched(400, 380, 2).With(usedByKubernetes), []string{"beside the idle member"}, "restart"},
+		"Kubernetes fills the database": {Of(Holds(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
 
 		"a learner has caught up":         {Of(Well, behind(cluster.CaughtUp)), []string{"ctl member promote 2"}, "behind"},
 		"a learner is behind":             {Of(Well, behind(cluster.CaughtUp+1)), []string{"5001 entries behind"}, "promote"},
@@ -106,6 +127,32 @@ func TestPlan(t *testing.T) {
 		}
 		if c.never != "" && strings.Contains(plan, c.never) {
 			t.Errorf("%s: %q in\n%s", name, c.never, plan)
+		}
+	}
+}
+
+// A line of a log has several causes, and the step for one of them must not do harm under another.
+func TestStepsForALog(t *testing.T) {
+	for _, c := range []struct {
+		id          check.ID
+		want, never string
+	}{
+		{id: check.CertificateWrongName, want: "through NAT", never: "Issue a new"},
+		{id: check.ShortOfCPU, want: "logins"},
+		{id: check.ClockDrift, want: "overloaded"},
+		{id: check.RevisionInFuture, want: "endpoint status", never: "Restart the client."},
+		{id: check.MemberExists, want: "only if its data is lost"},
+		{id: check.RootUserNeeded, want: "user passwd", never: "authentication off"},
+		{id: check.AuthNotEnabled, want: "every client a user first"},
+		{id: check.DefaultDataDir, want: "move that directory"},
+		{id: check.DefaultName, want: "--data-dir"},
+		{id: check.DataDirOpen, want: "If the user of etcd owns it"},
+		{id: check.ConfigFileUnreadable, want: "milliseconds for heartbeat-interval"},
+		{id: check.CertificateFiles, want: "peer-transport-security"},
+	} {
+		plan := fmt.Sprint(check.Plan(check.Advise([]check.Finding{{ID: c.id, Source: check.Log}}, check.Situation{})))
+		if !strings.Contains(plan, c.want) || (c.never != "" && strings.Contains(plan, c.never)) {
+			t.Errorf("%s: want %q and not %q in\n%s", c.id, c.want, c.never, plan)
 		}
 	}
 }

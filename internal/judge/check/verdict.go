@@ -62,6 +62,8 @@ func explains(cause, effect *Finding) bool {
 		return false // Neither a slow disk nor a wrong certificate closes a port.
 	case cause.Source == Handshakes && (effect.silent || cause.Severity == cluster.Info):
 		return false
+	case cause.sparesPeers && !slices.Contains(whenOursAreRejected, effect.ID):
+		return false
 	case cause.learner && slices.Contains(aboutVotes, effect.ID):
 		return false
 	case effect.byOutage && !cause.ID.Has(Outage|Stops):

@@ -38,6 +38,7 @@ const (
 
 func TestVerdict(t *testing.T) {
 	copied := cluster.Certificate{Kind: "peer", MissingName: "m3"}
+	expiredForClients := cluster.Certificate{Kind: "server", Endpoint: "http://m3:2379", NotAfter: Now}
 	unstartedLearner := func(a *cluster.Answer, l *cluster.ListedMember) {
 		Unstarted(a, l)
 		l.IsLearner = true
@@ -71,6 +72,18 @@ func TestVerdict(t *testing.T) {
 		"its certificate cuts a member off": {
 			Of(Well, Well, Leaderless).Presents(copied),
 			"certificate_wrong_name, partition_suspected m3 < certificate_wrong_name, no_fault_tolerance < partition_suspected",
+		},
+		"our own certificate cuts no member off": {
+			Of(Well, Well, Leaderless).Presents(cluster.Certificate{Kind: "client", NotAfter: Now}),
+			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
+		},
+		"nor does one for clients": {
+			Of(Well, Well, Leaderless).Presents(expiredForClients, cluster.Certificate{Kind: "peer", Endpoint: "http://m3:2380"}),
+			"certificate_expired, partition_suspected m3, no_fault_tolerance < partition_suspected",
+		},
+		"unless its peers may get it too": {
+			Of(Well, Well, Leaderless).Presents(expiredForClients),
+			"certificate_expired, partition_suspected m3 < certificate_expired, no_fault_tolerance < partition_suspected",
 		},
 		"a certificate does not kill a process": {
 			Of(Well, Well, Killed).Presents(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",

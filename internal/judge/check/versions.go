@@ -51,11 +51,11 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 		NoAlert: "Nearly every release but the newest has one, so it would hardly ever end. A critical one is also release_loses_data.",
 	},
 	{
-		ID: KubernetesSkew, Meaning: "API servers of different versions of Kubernetes use the cluster.", Needs: []Source{MemberMetrics},
-		Steps: fixed("Bring all API servers to one version."),
+		ID: KubernetesSkew, Meaning: "Clients have the etcd libraries of different versions of Kubernetes.", Needs: []Source{MemberMetrics},
+		Steps: fixed("Compare the versions of the API servers. If they differ, bring them to one."),
 	},
 	{
-		ID: TooOldForKubernetes, Meaning: "The API servers require a newer release of etcd.", Needs: []Source{MemberMetrics}, Steps: upgrade,
+		ID: TooOldForKubernetes, Meaning: "The version of Kubernetes that uses the cluster requires a newer release of etcd.", Needs: []Source{MemberMetrics}, Steps: upgrade,
 		Traits: Steady, Alert: CatchAll,
 	},
 }}
@@ -151,7 +151,7 @@ func mixed(all []group) []Finding {
 	oldest, newest := all[0].release, all[len(all)-1].release
 	f := Finding{
 		ID: VersionSkew, Severity: cluster.Info, Link: guide + "upgrading-etcd/",
-		Text: fmt.Sprintf("Members run different versions, from %s to %s. Finish the upgrade.", oldest, newest),
+		Text: fmt.Sprintf("Members run different versions, from %s to %s.", oldest, newest),
 	}
 	if newest[0] != oldest[0] || newest[1] > oldest[1]+1 {
 		f.Severity = cluster.Critical
@@ -276,11 +276,13 @@ func findKubernetesSkew(s *search, running []Running) {
 		}
 		slices.Sort(members)
 
-		f := s.add(KubernetesSkew, cluster.Info, "", "API servers of different versions use this cluster, to judge by their etcd library: "+
-			"Kubernetes %s. Finish the upgrade.", strings.Join(versions, " and "))
+		f := s.add(KubernetesSkew, cluster.Info, "", "Clients have the etcd libraries of Kubernetes %s: an upgrade of the API servers is not finished, "+
+			"or another program, such as Cilium or Calico, uses this cluster too.", strings.Join(versions, " and "))
 		f.Members, f.Link = slices.Compact(members), "https://kubernetes.io/releases/version-skew-policy/"
 	}
-	if len(servers) == 0 || servers[len(servers)-1].etcd.Compare(cluster.Release{3, 6}) < 0 {
+
+	// Only the oldest library is sure not to be newer than that of the API servers.
+	if len(servers) == 0 || servers[0].etcd.Compare(cluster.Release{3, 6}) < 0 {
 		return
 	}
 
@@ -291,7 +293,7 @@ func findKubernetesSkew(s *search, running []Running) {
 		}
 	}
 	if len(old) > 0 {
-		f := s.add(TooOldForKubernetes, cluster.Warning, "", "Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
+		f := s.add(TooOldForKubernetes, cluster.Warning, "", "kubeadm of Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
 		f.Members, f.Link = old, "https://github.com/kubernetes/kubernetes/blob/master/cmd/kubeadm/app/constants/constants.go"
 	}
 }
