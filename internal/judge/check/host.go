@@ -89,7 +89,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: InitialClusterIgnored, Meaning: "A member has the data of another cluster than the one in its --initial-cluster.", Needs: onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
-		Steps: fixed("After a recovery from a lost quorum, this is expected: keep its data, and add the other members again. " +
+		Steps: fixed("If the others were removed, as in a recovery from a lost quorum, this is expected: keep its data, and add those that should be members. " +
 			"If its data directory has changed, put that setting back. " +
 			"If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
 			"If that cluster runs already, add the member there first. Otherwise, correct the flag."),
@@ -155,7 +155,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	}
 
-	return []display.Step{site.Do("Nothing on this host shows why. Unless it was stopped on purpose, start it, and run this command again:",
+	return []display.Step{site.Do("Nothing that was read shows why. Unless it was stopped on purpose, start it, and run this command again:",
 		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
 }
 

@@ -132,8 +132,11 @@ func (in *inspection) checkAdvertised() {
 				if in.hasMoved() { // Peers use the URL in the member list.
 					does = stopsNothing
 				}
-				in.add(AdvertisedNotServed, does, in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+","),
-					"%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
+				mend := in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+",")
+				if !u.TLS() {
+					mend = in.edit(advertised, "Listen there only if others may connect without TLS. Otherwise, correct "+advertised.Written)
+				}
+				in.add(AdvertisedNotServed, does, mend, "%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
 				break
 			}
 		}
@@ -159,8 +162,9 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 	if holder.PID != 0 {
 		who, look = fmt.Sprintf("%s (process %d)", holder.Program, holder.PID), fmt.Sprintf("ps -o pid,user,unit,args -p %d", holder.PID)
 	}
-	in.add(AddressInUse, stopsStart, do("Stop that program and keep it from starting again, or give one of the two another port. This shows what it is:", look),
-		"%s listens at %s, which it needs for %v", who, holder.Address, setting)
+	mend := do("See what that program is: another etcd may be the one that serves the clients. If it is not needed, "+
+		"stop it and keep it from starting again. Otherwise, give one of the two another port:", look)
+	in.add(AddressInUse, stopsStart, mend, "%s listens at %s, which it needs for %v", who, holder.Address, setting)
 }
 
 // isOwnList reports whether --initial-cluster has a list. etcd takes its default for none, even if it is written out.

@@ -26,6 +26,7 @@ var addressCases = hostCases{
 			name: "two ports are one finding", given: all(listener("192.0.2.1:2379", 7), listener("192.0.2.1:2380", 7)),
 			finds: critical,
 		},
+		{name: "perhaps by the etcd in use", given: listener("192.0.2.1:2380", 7), finds: critical, says: "If it is not needed, stop it"},
 		{name: "at another address", given: listener("127.0.0.1:2379", 7)},
 		{name: "at another port", given: listener("192.0.2.1:2378", 7)},
 		{name: "by the member", given: running},
@@ -47,6 +48,10 @@ var addressCases = hostCases{
 			name:  "with another scheme",
 			given: all(flags("--listen-peer-urls=http://192.0.2.1:2380"), running, answers(Leaderless, Well, Well)),
 			finds: critical, says: "cannot talk to its peers",
+		},
+		{
+			name: "it advertises http", given: flags("--advertise-client-urls=http://192.0.2.1:2379"), finds: warning,
+			says: "only if others may connect without TLS",
 		},
 		{name: "it listens everywhere", given: flags("--listen-client-urls=https://0.0.0.0:2379")},
 		{name: "behind a proxy", given: all(flags("--listen-client-urls=https://127.0.0.1:2379"), listener("192.0.2.1:2379", 7))},
@@ -114,6 +119,10 @@ var addressCases = hostCases{
 		{
 			name: "an address that the host has lost", given: all(waiting, storedPeerURLs("https://192.0.2.9:2380")),
 			finds: critical, says: "the member list has https://192.0.2.9:2380",
+		},
+		{
+			name: "the others may have a quorum", given: all(waiting, storedPeerURLs("https://192.0.2.9:2380")),
+			finds: critical, says: "on one of their hosts",
 		},
 		{
 			name: "a name that may be its address", given: all(waiting, storedPeerURLs("https://m1:2380")),

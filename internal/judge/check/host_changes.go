@@ -16,9 +16,16 @@ func (in *inspection) checkChanges() {
 	}
 	restart := []display.Step{in.Site.Do("If the change is meant, restart the member while the others are healthy:",
 		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })}
-	if in.Forced != nil {
+	moves := func(flag string) bool {
+		return in.Process.Settings.Get(flag).Value.Differs(in.Settings.Get(flag).Value)
+	}
+	switch {
+	case in.Forced != nil:
 		restart = in.unforce()
-	} else if in.Definition == "" {
+	case moves("data-dir"), moves("wal-dir"):
+		restart = do("Do not just restart it: it would look for its data in another directory. Put the path back. " +
+			"If the change is meant, stop the member while the others are healthy, and start it once the right data is there.")
+	case in.Definition == "":
 		restart = nil
 	}
 

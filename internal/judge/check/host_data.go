@@ -18,7 +18,7 @@ const (
 	noRoom = 256 << 10
 )
 
-func (in *inspection) checkData(liveClusters []cluster.ID) {
+func (in *inspection) checkData(v *cluster.Verdict) {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
 	disk, known := d.Disk.Get()
 	dir := display.ShellQuote(d.OnHost)
@@ -28,8 +28,13 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 	}
 
 	if d.NotMounted != "" {
-		in.add(DataDiskMissing, unlessPrepared, do("While the member is stopped, mount it:", "mount "+display.ShellQuote(d.NotMounted)),
-			"/etc/fstab has a disk for %s, which is not mounted, so %s is not the data that it had", d.NotMounted, d.OnHost)
+		step := "While the member is stopped, mount it:"
+		if d.HasLog {
+			step = "That disk would hide the data that is there now. If the member has always run without it, correct /etc/fstab. " +
+				"Otherwise, mount it while the member is stopped:"
+		}
+		in.add(DataDiskMissing, unlessPrepared, do(step, "mount "+display.ShellQuote(d.NotMounted)),
+			"/etc/fstab has a disk for %s, which is not mounted, so %s is not on that disk", d.NotMounted, d.OnHost)
 	}
 
 	switch {
@@ -39,7 +44,11 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 	case d.Name == "", d.OnHost == "" && d.Unchecked != "":
 		return
 	case d.OnHost == "":
-		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod, so each container begins without data", d.Name, setting)
+		var mend []display.Step
+		if in.runs() {
+			mend = do("Take a backup first: any change of the manifest replaces the container, and its data with it. Then give that path a volume.")
+		}
+		in.add(PathNotMounted, mayStop, mend, "%s, its %v, is in none of the volumes of its pod, so each container begins without data", d.Name, setting)
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
 		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Name the directory that has member/"), "%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
@@ -56,13 +65,14 @@ func (in *inspection) checkData(liveClusters []cluster.ID) {
 	case d.Refused != nil:
 		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock, without end.
-		in.add(DataDirLocked, stopsClient, do("Stop that process. This shows what it is:", "ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy)),
-			"process %d has locked the database in %s", d.LockedBy, d.OnHost)
+		mend := do("See what that process is. Let a defragmentation finish, and stop another etcd only if it is not the one that serves the clients:",
+			"ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy))
+		in.add(DataDirLocked, stopsClient, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
 
 	in.checkDisk()
 	if stored, known := d.Stored.Get(); known && !in.runs() {
-		in.checkStored(stored, liveClusters)
+		in.checkStored(stored, v)
 	}
 }
 
@@ -113,11 +123,14 @@ func (in *inspection) checkDisk() {
 	}
 }
 
-func (in *inspection) checkStored(stored host.Stored, liveClusters []cluster.ID) {
+func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 	dir := in.Data.OnHost
 	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
 	data, knownData := cluster.ParseRelease(stored.Version)
-	dropped := len(in.list) > 0 && stored.ID != 0 && slices.Contains(liveClusters, stored.ClusterID) && cluster.Listed(in.list, stored.ID).PeerURLs == nil
+
+	// The list of a member without a quorum may be from before this one was added.
+	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
+	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.Listed(in.list, stored.ID).PeerURLs == nil
 
 	switch {
 	case stored.Removed, dropped:

@@ -11,6 +11,8 @@ var dataCases = hostCases{
 	check.DataDiskMissing: {
 		{name: "not mounted", given: notMounted, finds: critical, says: "mount /var/lib"},
 		{name: "a script may mount it", given: all(notMounted, prepared), finds: critical, says: "may be kept from starting"},
+		{name: "there is data without it", given: notMounted, finds: critical, says: "would hide the data"},
+		{name: "there is none", given: all(neverStarted, notMounted), finds: critical, says: "[While the member is stopped"},
 		{name: "mounted, and empty", given: neverStarted},
 	},
 	check.DataDirUnusable: {
@@ -57,6 +59,7 @@ var dataCases = hostCases{
 			name: "it waits for the lock", given: all(running, locked, silent(timeout)), finds: critical,
 			says: "cannot serve its clients",
 		},
+		{name: "perhaps by a defragmentation", given: locked, finds: critical, says: "Let a defragmentation finish"},
 		{name: "by its own process, which is hidden", given: all(answersUnseen, locked)},
 	},
 	check.DiskFull: {
@@ -79,6 +82,7 @@ var dataCases = hostCases{
 			name:  "the list is of another cluster",
 			given: all(answers(Stray, Well, Well), stored(func(d *host.Stored) { d.ClusterID = 0xc2 })),
 		},
+		{name: "the list may be from before it was added", given: answers(Stray, Leaderless, Killed)},
 		{name: "only down", given: othersGoOn},
 	},
 	check.CorruptDatabase: {

@@ -42,7 +42,7 @@ func (in *inspection) checkFiles() {
 		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
 		if encrypted && in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
 			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" beside it"),
-				"it has %v but no %s, so it accepts only certificates of public authorities", asks, authority.Name)
+				"it has %v but no %s, so it accepts only certificates of public authorities, and of others that its host trusts", asks, authority.Name)
 		}
 		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && encrypted && len(chain) > 0 {
 			in.checkCertificate(s, chain)
@@ -94,14 +94,25 @@ func (in *inspection) checkTLSFlags(s side) bool {
 	for _, name := range []string{s.prefix + "cert-file", s.prefix + "key-file"} {
 		if missing := in.Settings.Get(name); missing.Value.Absent() {
 			url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
-			if url.Form == host.Key {
-				name = keyInFile(name)
-			}
-			in.add(CertificateFiles, stopsStart, in.edit(url, "Set "+name+" for the URL"), "%v has https, but %s is not set", url, name)
+			in.addMissingTLSFlag(url, name)
 			return false
 		}
 	}
 	return true
+}
+
+func (in *inspection) addMissingTLSFlag(url host.Setting, flag string) {
+	name := flag
+	if url.Form == host.Key {
+		name = keyInFile(flag)
+	}
+
+	mend, ignored := in.edit(url, "Set "+name+" for the URL"), ""
+	if i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Name == flag && s.Shape == host.Misplaced }); i >= 0 {
+		written := in.Settings.All[i]
+		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and the other keys for TLS likewise,"), ": etcd ignores "+written.String()
+	}
+	in.add(CertificateFiles, stopsStart, mend, "%v has https, but %s is not set%s", url, name, ignored)
 }
 
 func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
@@ -192,6 +203,8 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	}
 
 	authority := in.Files[s.prefix+"trusted-ca-file"]
+	eitherFile := do("Either file can be the wrong one, so compare " + authority.OnHost + " with that of the other members first. " +
+		"If it is the same, put a certificate from that authority at " + file.OnHost + ", with its key.")
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == stopsPeers; {
 	case in.now.After(leaf.NotAfter):
@@ -206,14 +219,16 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
 		unusable("lacks the usage clientAuth, without which the other members reject it")
 	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
+		mend = eitherFile
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
 	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.Signed(chain, authority.Certificates):
-		in.add(CertificateUnusable, stopsNothing, mend, "%s is not signed by %s, which signs for its clients and its peers. Clients that trust only that reject it",
-			file.OnHost, authority.OnHost)
+		in.add(CertificateUnusable, stopsNothing, eitherFile,
+			"%s is not signed by %s, which signs for its clients and its peers. Clients that trust only that reject it", file.OnHost, authority.OnHost)
 	default:
 		advertised := in.Settings.Get(s.advertised)
 		for _, u := range in.Settings.URLs(s.advertised) {
 			if u.TLS() && !u.Unix() && leaf.VerifyHostname(u.Host) != nil && !net.ParseIP(u.Host).IsUnspecified() {
+				mend[0].Text += " If that address is the mistake, correct it instead."
 				unusable("lacks the address %s of %v", u.Host, advertised)
 				return
 			}

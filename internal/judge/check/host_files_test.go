@@ -22,6 +22,15 @@ var fileCases = hostCases{
 			name: "https without a certificate for peers", given: without("peer-cert-file"), finds: critical,
 			says: "peer-cert-file is not set",
 		},
+		{
+			name: "https in a file", given: configFile("listen-client-urls: " + clientURL), finds: critical,
+			says: "Set cert-file below client-transport-security for the URL",
+		},
+		{
+			name:  "the name of the flag in a file",
+			given: configFile("listen-peer-urls: " + peerURL + "\npeer-transport-security:\n  peer-cert-file: /a"),
+			finds: critical, says: "Write peer-cert-file as cert-file below peer-transport-security", also: "warning setting_ignored",
+		},
 		{name: "automatic certificates", given: all(without("cert-file"), without("key-file"), flags("--auto-tls"))},
 		{name: "perhaps automatic certificates", given: all(without("key-file"), flags("--auto-tls=$AUTO"))},
 		{name: "perhaps among unknown arguments", given: all(without("key-file"), flags("$ARGS"))},
@@ -57,6 +66,16 @@ var fileCases = hostCases{
 			says: "cannot serve its clients",
 		},
 		{
+			name:  "expired, and it waits for a quorum",
+			given: all(running, certificate("cert-file", ourCA, expired), silent(timeout)), finds: warning,
+			also: "critical member_waits_for_peers",
+		},
+		{
+			name:  "expired, and we may not read",
+			given: all(running, certificate("peer-cert-file", ourCA, expired), answers(wantsLogin, wantsLogin, wantsLogin)),
+			finds: warning, says: "may lose its peers",
+		},
+		{
 			name:  "expired, and peers fail",
 			given: all(running, certificate("peer-cert-file", ourCA, expired), answers(Leaderless, Well, Well)),
 			finds: critical, says: "cannot talk to its peers",
@@ -84,6 +103,10 @@ var fileCases = hostCases{
 			name: "for peers, from another authority", given: certificate("peer-cert-file", otherCA, usage()), finds: warning,
 			says: "is not signed by",
 		},
+		{
+			name: "the authority may be the wrong one", given: certificate("peer-cert-file", otherCA, usage()), finds: warning,
+			says: "compare /etc/etcd/peer-trusted-ca-file with",
+		},
 		{name: "clients have an authority of their own", given: certificate("cert-file", otherCA, usage())},
 		{
 			name:  "not from the only authority",
@@ -108,6 +131,7 @@ var fileCases = hostCases{
 			name: "the data", given: all(running, func(s *scene) { s.Data.OnHost = "" }), finds: warning,
 			says: "begins without data",
 		},
+		{name: "a restart loses it", given: all(running, func(s *scene) { s.Data.OnHost = "" }), finds: warning, says: "backup first"},
 		{name: "the volume of a key is unknown", given: all(file("key-file", unmounted), file("key-file", unchecked))},
 		{name: "that of the data is unknown", given: func(s *scene) { s.Data.OnHost, s.Data.Unchecked = "", "a claim" }},
 	},
@@ -143,6 +167,11 @@ func noDirectory(f *host.File) { f.Missing, f.NoDirectory = true, true }
 func unmounted(f *host.File)   { f.OnHost = "" }
 func unchecked(f *host.File)   { f.Unchecked, f.Denied = "permission denied", true }
 func invalid(f *host.File)     { f.Invalid, f.Certificates = "its content is wrong", nil }
+
+// wantsLogin returns its status, but whether it has a quorum stays unknown.
+func wantsLogin(a *cluster.Answer, _ *cluster.ListedMember) {
+	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{Reason: cluster.ReasonAuth}}
+}
 
 func onlyForRoot(path string) func(*host.File) {
 	return func(f *host.File) { f.Refused = refusal(path) }

@@ -71,7 +71,8 @@ func (in *inspection) checkStoredPeerURLs() {
 	}
 	mend := do("New settings do not change the member list. If the change is a mistake, put it back. If it is meant, update the list:", update)
 	if in.live == nil {
-		mend = do("The member list can only be changed with a quorum. Let each member listen at its listed peer URL again, and restart it. "+
+		mend = do("The member list can only be changed with a quorum. If the others have one, run this command on one of their hosts. "+
+			"Otherwise, let each member listen at its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
 	in.add(PeerURLChanged, does, mend, "the member list has %s, to which its peers connect, but %v is %s", urls, listen, listen.Quoted())

@@ -205,7 +205,7 @@ func (in *inspection) variable(name string) (host.Setting, bool) {
 
 func (in *inspection) checkIgnored() {
 	file, fromFile := in.Settings.ConfigFile()
-	var beside []string
+	var beside []host.Setting
 	for _, s := range in.Settings.All {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
@@ -215,15 +215,31 @@ func (in *inspection) checkIgnored() {
 			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
 				"and peer-transport-security, without peer-, and no others do", s)
 		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
-			in.add(SettingIgnored, stopsNothing, in.edit(s, "Correct or remove "+s.Written), "%s ignores %v, which it does not know%s",
-				in.etcd(), s, in.hint(s))
+			in.add(SettingIgnored, stopsNothing, in.mindingData(in.edit(s, "Correct or remove "+s.Written), s),
+				"%s ignores %v, which it does not know%s", in.etcd(), s, in.hint(s))
 		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value.Differs(s.Value)):
-			beside = append(beside, s.String())
+			beside = append(beside, s)
 		}
 	}
 
 	if len(beside) > 0 {
-		in.add(SettingIgnored, stopsNothing, do("Write these settings into "+file.Value.String()+", or remove them."),
-			"etcd ignores %s, because it takes all settings from its configuration file %s", display.List(beside), file.Value)
+		step := "Write these settings into " + file.Value.String() + ", or remove them."
+		if slices.ContainsFunc(beside, func(s host.Setting) bool { return s.Name == host.ForceNewCluster }) {
+			step += " Do not write " + host.ForceNewCluster + " there: it removes all other members."
+		}
+		in.add(SettingIgnored, stopsNothing, in.mindingData(do(step), beside...),
+			"etcd ignores %s, because it takes all settings from its configuration file %s", listOfSettings(beside), file.Value)
 	}
+}
+
+// mindingData adds a warning to a step that puts ignored settings into effect, if these may name another directory.
+func (in *inspection) mindingData(mend []display.Step, ignored ...host.Setting) []display.Step {
+	byName := in.Settings.Get("data-dir").Origin.File == host.Default
+	namesPath := func(s host.Setting) bool {
+		return strings.HasSuffix(strings.ToLower(s.Name), "dir") || (byName && s.Name == "name")
+	}
+	if in.Data.HasLog && slices.ContainsFunc(ignored, namesPath) {
+		mend[0].Text = "First see which directory has the right data: with another path, it leaves that in " + in.Data.Name + " behind. " + mend[0].Text
+	}
+	return mend
 }

@@ -103,6 +103,13 @@ var settingCases = hostCases{
 			name: "a flag beside a file", given: all(configFile(""), flags("--log-level=debug")), finds: warning,
 			says: "ignores --log-level",
 		},
+		{
+			name: "a directory beside a file", given: all(configFile(""), flags("--data-dir=/new")), finds: warning,
+			says: "leaves that in /var/lib/etcd behind",
+		},
+		{name: "a misspelt directory", given: variables("ETCD_DATADIR=/new"), finds: warning, says: "leaves that in /var/lib/etcd behind"},
+		{name: "the same before the first start", given: all(neverStarted, variables("ETCD_DATADIR=/new")), finds: warning, says: "[Correct"},
+		{name: "a forced start beside a file", given: all(configFile(""), flags("--force-new-cluster")), finds: warning, says: "Do not write"},
 		{name: "the file has the same", given: all(configFile("log-level: debug"), flags("--log-level=debug"))},
 	},
 	check.SettingsChanged: {
@@ -124,6 +131,8 @@ var settingCases = hostCases{
 			name: "a newer file", given: all(configFile(""), running, func(s *scene) { s.Process.FileChanged = true }),
 			finds: warning, says: "has changed since it started",
 		},
+		{name: "another directory", given: all(running, flags("--data-dir=/new")), finds: warning, says: "Do not just restart"},
+		{name: "another one for the log", given: all(running, flags("--wal-dir=/new")), finds: warning, says: "Do not just restart"},
 		{name: "moved to a variable", given: all(running, without("name"), variables("ETCD_NAME=m1"))},
 		{name: "set to its default", given: all(running, flags("--heartbeat-interval=100"))},
 		{name: "worked out at each start", given: all(running, flags("--name=$HOST"))},

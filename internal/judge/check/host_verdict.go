@@ -64,7 +64,7 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 		in.checkFiles()
 		in.checkWALDir()
 		in.checkAddresses()
-		in.checkData(e.Verdict.ClusterIDs)
+		in.checkData(&e.Verdict)
 		in.checkChanges()
 	}
 	return in
@@ -256,7 +256,11 @@ func (in *inspection) label() string {
 // findings returns the flaws that certainly keep the member from working now, and all else.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
 	stopped, answers := !in.runs(), runs(in.live)
-	alone := len(in.list) == 1 || answers && (in.live.Learner || cluster.IsTrue(in.live.Confirmed))
+	cutOff := answers && len(in.list) > 1 && cluster.IsFalse(in.live.Confirmed)
+
+	// etcd waits for a lock in silence, but a fault of a certificate shows in the handshake.
+	silent := allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
+
 	for _, flaw := range in.flaws {
 		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
 		if !in.Foreign {
@@ -278,9 +282,9 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 			if does == stopsStart || flaw.id.Has(Stops) {
 				f.Severity, verb = cluster.Critical, " cannot start:"
 			}
-		case does == stopsClient && !answers && e.unheard():
+		case does == stopsClient && !answers && e.unheard() && (!silent || flaw.id == DataDirLocked):
 			f.Severity, verb = cluster.Critical, " cannot serve its clients:"
-		case does == stopsPeers && ((answers && !alone) || in.waits(e, size)):
+		case does == stopsPeers && (cutOff || in.waits(e, size)):
 			f.Severity, verb = cluster.Critical, " cannot talk to its peers:"
 		case does == stopsStart, flaw.id.Has(Stops):
 			verb, f.harms = " will not start the next time:", true

@@ -61,6 +61,7 @@ var verdictCases = hostCases{
 			name: "one of three", given: all(running, silent(timeout)), finds: critical,
 			says: "repair quorum --data-dir=/var/lib/etcd",
 		},
+		{name: "it may only be busy", given: all(running, silent(timeout)), finds: critical, says: "overloaded or hangs.[] [See whether it is busy"},
 		{name: "it has no peers", given: all(flags("--initial-cluster=m1="+peerURL), running, silent(timeout))},
 		{name: "its port is closed", given: all(running, silent(cluster.ReasonRefused))},
 		{name: "others answer", given: all(running, answers(Fails(timeout), Well, Well))},
@@ -151,6 +152,17 @@ func TestHostBesideItsLog(t *testing.T) {
 		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+// Connections to old addresses time out, as they do if the network fails.
+func TestNewAddressesExplainTheTimeouts(t *testing.T) {
+	s := newScene(t, all(waiting, storedPeerURLs("https://192.0.2.9:2380")))
+	s.logged = []check.Finding{{ID: check.SlowNetwork, Severity: warning, Source: check.Log, Detail: check.NotConnected}}
+
+	found := s.findings()
+	if len(found) != 2 || found[1].ExplainedBy != check.PeerURLChanged || len(found[1].Steps) > 0 {
+		t.Errorf("got %+v", found)
 	}
 }
 
