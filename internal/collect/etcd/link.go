@@ -233,6 +233,9 @@ func (d *Dialer) Connect(ctx context.Context, a Address) *cluster.Failure {
 	defer cancel()
 
 	conn, err := d.dialFuncFor(a)(ctx, func() {})
+	if isErrno(err, syscall.ECONNRESET) {
+		return nil // It was accepted first, as by a proxy. Whether we see the reset this early is chance.
+	}
 	if err != nil {
 		return &cluster.Failure{Reason: ConnectionReason(err), Text: shorten(err.Error())}
 	}
