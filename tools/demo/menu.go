@@ -121,7 +121,7 @@ func (s *system) do(ctx context.Context, words []string) error {
 		return s.cluster.Put(ctx, n, 1<<20)
 	}
 	fault, known := map[string]func(*etcdtest.Member) error{
-		"kill":    (*etcdtest.Member).Kill,
+		"kill":    (*etcdtest.Member).KillWithProxy,
 		"restart": func(m *etcdtest.Member) error { return m.Launch() },
 		"freeze":  (*etcdtest.Member).Freeze,
 		"thaw":    (*etcdtest.Member).Thaw,

@@ -61,13 +61,13 @@ func TestPage(t *testing.T) {
 	b.await(".summary", "There is a quorum, and every member answers.")
 
 	leader := e.Member(leaderOf(t, e))
-	etcdtest.OK(t, leader.Kill())
+	etcdtest.OK(t, leader.KillWithProxy())
 	t.Logf("killed: said after %v", b.await(".reasons", "Member "+leader.Name()+" does not answer."))
-	b.await(".summary", "The cluster has a quorum, but it may not survive the loss of another member") // Its proxy keeps the peer port open.
+	b.await(".summary", "The cluster has a quorum, but cannot afford to lose another member.")
 	linger(t)
 	b.picture("page-lost-leader", screen)
 	second := e.Member(leaderOf(t, e))
-	etcdtest.OK(t, second.Kill())
+	etcdtest.OK(t, second.KillWithProxy())
 	b.await(".summary", "The quorum is lost")
 	b.await(".next", "until one more voting member is back.")
 	b.accessible("a lost quorum")

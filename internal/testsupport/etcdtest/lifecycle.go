@@ -33,6 +33,9 @@ func (m *Member) Launch(flags ...string) error {
 	if m.Running() {
 		return fmt.Errorf("%s is already running", m.name)
 	}
+	if err := m.peerLink.reopen(); err != nil {
+		return fmt.Errorf("start the proxy of %s: %w", m.name, err)
+	}
 	p, err := m.c.launch(m.binary, append(m.c.flags(m), flags...), m.log)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)

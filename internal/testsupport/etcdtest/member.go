@@ -135,6 +135,12 @@ func (m *Member) Running() bool { return m.process.Load().running() }
 // nothing if the member is not running.
 func (m *Member) Kill() error { return m.process.Load().kill() }
 
+// KillWithProxy also closes the proxy of the peer port until the next Launch, so that the member
+// looks like one that has none.
+func (m *Member) KillWithProxy() error {
+	return errors.Join(m.Kill(), m.peerLink.shut())
+}
+
 // Stop ends the member's process with SIGTERM, as an init system does, and
 // waits for its end. If ctx ends first, it kills the process and returns the
 // error.

@@ -160,11 +160,11 @@ func (n *network) listen(port int, target string, callee, dialler int) (*proxy, 
 	if err != nil {
 		return nil, err
 	}
-	p := &proxy{net: n, ln: ln, target: target, callee: callee, dialler: dialler}
+	p := &proxy{net: n, address: ln.Addr().String(), target: target, callee: callee, dialler: dialler}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.proxies = append(n.proxies, p)
-	n.wg.Go(p.serve)
+	p.open(ln)
 	return p, nil
 }
 
@@ -172,7 +172,9 @@ func (n *network) listen(port int, target string, callee, dialler int) (*proxy, 
 func (n *network) close() {
 	n.mu.Lock()
 	for _, p := range n.proxies {
-		_ = p.ln.Close()
+		if p.ln != nil {
+			_ = p.ln.Close()
+		}
 	}
 	for c := range n.conns {
 		c.abort()

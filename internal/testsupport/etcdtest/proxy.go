@@ -12,17 +12,56 @@ import (
 // network.
 type proxy struct {
 	net     *network
-	ln      net.Listener
-	target  string // host:port
-	callee  int    // the member behind it
-	dialler int    // client or anyPeer
+	address string
+	ln      net.Listener // nil while it is shut; the network's lock guards it
+	target  string       // host:port
+	callee  int          // the member behind it
+	dialler int          // client or anyPeer
 }
 
-func (p *proxy) addr() string { return p.ln.Addr().String() }
+func (p *proxy) addr() string { return p.address }
 
-func (p *proxy) serve() {
+// open accepts connections. The caller holds the network's lock.
+func (p *proxy) open(ln net.Listener) {
+	p.ln = ln
+	p.net.wg.Go(func() { p.serve(ln) })
+}
+
+// shut closes the port, if there is a proxy.
+func (p *proxy) shut() error {
+	if p == nil {
+		return nil
+	}
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	ln := p.ln
+	if p.ln = nil; ln == nil {
+		return nil
+	}
+	return ln.Close()
+}
+
+// reopen undoes shut.
+func (p *proxy) reopen() error {
+	if p == nil {
+		return nil
+	}
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	if p.ln != nil {
+		return nil
+	}
+
+	ln, err := net.Listen("tcp", p.address)
+	if err == nil {
+		p.open(ln)
+	}
+	return err
+}
+
+func (p *proxy) serve(ln net.Listener) {
 	for {
-		in, err := p.ln.Accept()
+		in, err := ln.Accept()
 		if err != nil {
 			return // closed
 		}
