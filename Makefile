@@ -71,8 +71,9 @@ run: build ## run a local etcd cluster and an exporter that monitors it
 	@exec .build/run --exporter bin/etcd-monitor
 
 .PHONY: demo
-demo: build tools ## run the whole system on this machine, with a menu of faults
+demo: build ## run the whole system on this machine, with a menu of faults
 	@$(BUILD) -o .build/demo ./tools/demo
+	@for t in prometheus alertmanager pushgateway; do tools/build.sh $$t >/dev/null || exit; done
 	@exec .build/demo --prometheus "$$(tools/build.sh prometheus)" \
 		--alertmanager "$$(tools/build.sh alertmanager)" --pushgateway "$$(tools/build.sh pushgateway)"
 
