@@ -1463,12 +1463,22 @@ groups:
             or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
 
-      # The lower bound of the bucket that holds the percentile. etcd's buckets double from 1 ms,
-      # and interpolation would turn syncs of 65 ms into 127 ms.
+      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that bucket.
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
-        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+        expr: >-
+          sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
+          / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+          <= etcd_monitor:wal_fsync_seconds:p99
+          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
       - record: etcd_monitor:backend_commit_seconds:p99_floor
-        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+        expr: >-
+          sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
+          / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+          <= etcd_monitor:backend_commit_seconds:p99
+          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
       - alert: EtcdWALFsyncSlow

@@ -452,16 +452,22 @@ groups:
       # seconds, the percentile would be a single sample. A process that gets no CPU time
       # measures slow syncs too, so the texts do not blame the disk.
       #
-      # The value is the lower bound of the bucket that holds the percentile. etcd's buckets
-      # double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      # The value is the lower bound of the bucket that holds the percentile, or the mean if it lies in
+      # that bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-            ) / 0.001)) - 1) >= 0.1
-            unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.1
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -483,11 +489,17 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-            ) / 0.001)) - 1) >= 0.5
-            unless (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.5
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           unless on (cluster, via, instance, pod, member) (label_replace(label_join(
             max_over_time(etcd_disk_defrag_inflight[6m]) == 1
@@ -575,11 +587,17 @@ groups:
       - alert: EtcdServerBackendCommitSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
-            ) / 0.001)) - 1) >= 0.25
-            unless (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_backend_commit_duration_seconds_sum[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.25
+            unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}

@@ -34,8 +34,9 @@ var layouts = []layout{
 	{"scrapes lost", "*.yml", 300, lossy, map[string]bool{
 		"native_latency.yml": true, "native_members.yml": true, "native_raft.yml": true, "native_resources.yml": true,
 	}},
-	// Those take long, and are left to the soak test.
+	// The rules read a mean only from classic series. The other files take long, and are left to the soak test.
 	{"histograms converted", "*.yml", 300, asConverted.store, map[string]bool{
+		"exporter_means.yml": true, "native_means.yml": true,
 		"exporter_budget.yml": true, "exporter_burn.yml": true, "exporter_quiet.yml": true, "native_quiet.yml": true,
 	}},
 }
@@ -56,8 +57,9 @@ func TestSoakRulesInOtherLayouts(t *testing.T) {
 
 func TestSoakRulesWithNativeHistograms(t *testing.T) {
 	suite.Soak(t, "takes minutes")
+	withMeans := map[string]bool{"exporter_means.yml": true, "native_means.yml": true} // The rules read those only from classic series.
 	inLayouts(t, func(string) bool { return true },
-		layout{"converted", "*.yml", 300, asConverted.store, nil}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
+		layout{"converted", "*.yml", 300, asConverted.store, withMeans}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
 }
 
 func inLayouts(t *testing.T, chosen func(file string) bool, all ...layout) {

@@ -1456,12 +1456,14 @@ groups:
             or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
 
-      # The lower bound of the bucket that holds the percentile. etcd's buckets double from 1 ms,
-      # and interpolation would turn syncs of 65 ms into 127 ms.
+      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that bucket.
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
-        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+        expr: >-
+          @relayed_p99_at_least(wal_fsync)
       - record: etcd_monitor:backend_commit_seconds:p99_floor
-        expr: 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+        expr: >-
+          @relayed_p99_at_least(backend_commit)
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
       - alert: EtcdWALFsyncSlow

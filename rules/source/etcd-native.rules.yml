@@ -452,16 +452,13 @@ groups:
       # seconds, the percentile would be a single sample. A process that gets no CPU time
       # measures slow syncs too, so the texts do not blame the disk.
       #
-      # The value is the lower bound of the bucket that holds the percentile. etcd's buckets
-      # double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      # The value is the lower bound of the bucket that holds the percentile, or the mean if it lies in
+      # that bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (@job_as_cluster(
-            0.001 * 2 ^ (ceil(log2((
-              @classic_fsync_p99()
-              or @native_fsync_p99()
-            ) / 0.001)) - 1) >= 0.1
-            unless @too_few_fsyncs()
+            @p99_at_least(etcd_disk_wal_fsync_duration_seconds) >= 0.1
+            unless ignoring (source) @too_few_fsyncs()
           ))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -483,11 +480,8 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (@job_as_cluster(
-            0.001 * 2 ^ (ceil(log2((
-              @classic_fsync_p99()
-              or @native_fsync_p99()
-            ) / 0.001)) - 1) >= 0.5
-            unless @too_few_fsyncs()
+            @p99_at_least(etcd_disk_wal_fsync_duration_seconds) >= 0.5
+            unless ignoring (source) @too_few_fsyncs()
           ))
           unless on (cluster, via, instance, pod, member) (@job_as_cluster(
             max_over_time(etcd_disk_defrag_inflight[6m]) == 1
@@ -575,11 +569,8 @@ groups:
       - alert: EtcdServerBackendCommitSlow
         expr: >-
           max by (cluster, via, instance, pod, member) (@job_as_cluster(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
-            ) / 0.001)) - 1) >= 0.25
-            unless (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            @p99_at_least(etcd_disk_backend_commit_duration_seconds) >= 0.25
+            unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
           ))
         for: 10m
         labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -754,7 +745,7 @@ groups:
         expr: >-
           max by (cluster, via, method) (@job_as_cluster(
             etcd_server:request_duration_seconds:p99
-            and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= 1
+            and @bucket_floor(etcd_server:request_duration_seconds:p99) >= 1
             and on (cluster, job, via, method) 1 <= (
               etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
               or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m

@@ -966,10 +966,10 @@ groups:
           ) < 0.1
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: |-
-          0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m])) / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m])) <= etcd_monitor:wal_fsync_seconds:p99 > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1) or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: |-
-          0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m])) / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m])) <= etcd_monitor:backend_commit_seconds:p99 > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1) or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
       - alert: EtcdWALFsyncSlow
         expr: |-
           etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}

@@ -292,11 +292,17 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) / 0.001)) - 1) >= «limit:wal_fsync_p99_seconds_warning=0.1»
-            unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+              , "source", "mean", "", "")
+            ) >= «limit:wal_fsync_p99_seconds_warning=0.1»
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -313,11 +319,17 @@ groups:
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) / 0.001)) - 1) >= «limit:wal_fsync_p99_seconds_critical=0.5»
-            unless (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+              , "source", "mean", "", "")
+            ) >= «limit:wal_fsync_p99_seconds_critical=0.5»
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») (
@@ -383,11 +395,17 @@ groups:
       - alert: EtcdServerBackendCommitSlow
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            0.001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
-              or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds«selector:{SELECTOR}»[5m]))
-            ) / 0.001)) - 1) >= «limit:backend_commit_p99_seconds=0.25»
-            unless (rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds«selector:{SELECTOR}»[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_backend_commit_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
+              , "source", "mean", "", "")
+            ) >= «limit:backend_commit_p99_seconds=0.25»
+            unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}

@@ -1,0 +1,56 @@
+# Inside the bucket of the percentile, the mean decides. It is 110 ms for the syncs of m1, 90 ms for m2 and
+# 505 ms for m3. That of m4 comes from outliers, and m5 syncs too rarely. Commits take 252 and 240 ms.
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes]
+evaluation_interval: 1m
+
+tests:
+  - name: syncs that are steadily a little above the limit
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="0.064"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="0.128"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_sum{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+11.0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="0.064"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="0.128"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_sum{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+9.0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor",le="0.256"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor",le="0.512"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_sum{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0+50.5x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor",le="0.002"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor",le="0.004"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_sum{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '0+11.0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor",le="0.064"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor",le="0.128"}', values: '0+5x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+5x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor"}', values: '0+5x20'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_sum{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor"}', values: '0+0.55x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="0.128"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="0.256"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_sum{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+25.2x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="0.128"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="0.256"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor",le="+Inf"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_sum{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+24.0x20'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: count by (member, severity) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{member="m1",severity="warning"}'}
+          - {value: 1, labels: '{member="m3",severity="warning"}'}
+          - {value: 1, labels: '{member="m3",severity="critical"}'}
+      - eval_time: 20m
+        expr: count by (member) (ALERTS{alertname="EtcdBackendCommitSlow",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{member="m1"}'}]
