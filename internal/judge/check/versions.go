@@ -55,8 +55,8 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 		Steps: fixed("Compare the versions of the API servers. If they differ, bring them to one."),
 	},
 	{
-		ID: TooOldForKubernetes, Meaning: "The version of Kubernetes that uses the cluster requires a newer release of etcd.", Needs: []Source{MemberMetrics}, Steps: upgrade,
-		Traits: Steady, Alert: CatchAll,
+		ID: TooOldForKubernetes, Meaning: "The version of Kubernetes that uses the cluster requires a newer release of etcd.",
+		Needs: []Source{MemberMetrics}, Steps: upgrade, Traits: Steady, Alert: CatchAll,
 	},
 }}
 
