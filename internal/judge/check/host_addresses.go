@@ -134,7 +134,8 @@ func (in *inspection) checkAdvertised() {
 				}
 				mend := in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+",")
 				if !u.TLS() {
-					mend = in.edit(advertised, "Listen there only if others may connect without TLS. Otherwise, correct "+advertised.Written)
+					mend = in.edit(advertised, "Add that URL to "+listen.String()+" only if others may connect without TLS. "+
+						"Otherwise, correct "+advertised.Written)
 				}
 				in.add(AdvertisedNotServed, does, mend, "%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
 				break

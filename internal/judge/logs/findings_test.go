@@ -156,6 +156,7 @@ func TestLookalikes(t *testing.T) {
 		{log: warned(incoming, plain) + warned(prober, plain), id: check.PeerSchemeDiffers, text: "only one of them uses TLS"},
 		{log: warned(prober, "dial tcp 192.0.2.2:2380: i/o timeout"), id: check.SlowNetwork, text: "another address, or a firewall", step: "peer port"},
 		{log: warned(prober, "dial tcp: lookup m2 on 192.0.2.53:53: read: connection refused"), id: check.SlowNetwork, text: "not resolve", step: "getent"},
+		{log: warned(prober, "dial tcp: lookup m2: operation was canceled")},
 		{log: warned(prober, "dial tcp 192.0.2.2:2380: connect: connection refused"), id: check.PeerDown, text: "firewall"},
 		{log: line(0, "info", "aa is starting a new election at term 2", ""), id: check.CauseUnknown, text: "too few members"},
 

@@ -138,7 +138,7 @@ func (s *signs) addPeerError(peer, text []byte) {
 	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to}
 
 	switch {
-	case has("lookup "): // Whatever follows is about the DNS server, not about the peer.
+	case has("lookup ") && !has("canceled"): // Whatever follows is about the DNS server, not about the peer.
 		s.timeouts.merge(one)
 	case has("connection refused"):
 		s.refusals.merge(one)

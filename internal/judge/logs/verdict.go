@@ -153,7 +153,8 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 			"and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
-		detail, text := check.NotConnected, "No connection to %s came about. Its host was down or has another address, or a firewall or the network is in the way: %s."
+		detail := check.NotConnected
+		text := "Connections to %s failed. Its host was down or has another address, or a firewall or the network is in the way: %s."
 		if containsAny([]byte(total.timeouts.text), "lookup ", "no such host") {
 			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
 		}
