@@ -45,6 +45,8 @@ type member struct {
 	forced    *forcedStart // nil if it has logged none
 	recent    recentRequests
 	defrag    moment // when a defragmentation began that has not ended
+
+	plainCalls [2]time.Time // the last connections without TLS at its peer port
 }
 
 // resolved returns the member under which the lines of m are reported.

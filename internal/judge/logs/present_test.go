@@ -63,6 +63,7 @@ func TestTheLogOfAProcess(t *testing.T) {
 
 		"a peer is rejected":   {log: rejects(0.5, 3590, 3599, ofPeer, there, otherCA), want: "certificate_other_ca", says: there},
 		"a peer without TLS":   {log: rejects(0.5, 3590, 3599, ofPeer, there, "first record does not look like a TLS handshake"), want: "peer_scheme_differs"},
+		"a probe without TLS":  {log: rejects(5, 3500, 3599, ofPeer, there, "first record does not look like a TLS handshake")},
 		"a peer is down":       {log: probes(3500, 3597, refused), process: waits, want: "peer_down", says: "192.0.2.7:2380"},
 		"it is back":           {log: probes(3500, 3580, refused) + every(1, 3581, 3599, "info", "aa is starting a new election at term 2", ""), process: waits},
 		"an unknown error":     {log: probes(3500, 3597, "a novelty"), process: waits, says: "20 lines like: prober detected unhealthy status: a novelty"},
