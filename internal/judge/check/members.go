@@ -75,7 +75,7 @@ func findMemberState(s *search, m *cluster.Member) {
 			"Member %s was added and has not finished joining. Its peer port accepts connections.", m.Label)
 		f.Figures, f.runs = s.peerPortFigures(m), true
 	case !m.Started:
-		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started.", m.Label).Figures = s.peerPortFigures(m)
+		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started, or has failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
 	case cluster.IsFalse(m.Up):
 		addDown(s, m)
 	case cluster.IsTrue(m.Partition) && !hasQuorum: // No read shows which of the two it is.
@@ -127,9 +127,9 @@ func addDown(s *search, m *cluster.Member) {
 	case refused:
 		why = " Nothing listens at its address."
 	case peerPortOpen:
-		why = " Its peer port is open, so its process hangs, is still starting, or is cut off from its clients."
+		why = " Its peer port is open, so its process hangs, is overloaded or still starting, or is cut off from its clients."
 	case allFailWith(failed, cluster.ReasonTimeout):
-		why = " Its process hangs, or its host or the network is down."
+		why = " Its process hangs or is overloaded, or its host or the network is down."
 	}
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, why)
@@ -186,6 +186,7 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 		return nil
 	}
 
+	const orReadItsLog = ", or read its log if it was started."
 	remove := "etcdctl member remove " + m.ID.String()
 	switch {
 	case f.runs: // A proxy, such as Docker's, keeps the port open without a member behind it.
@@ -198,12 +199,14 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Leave the learner " + m.Label + " for later: it has no vote, and cannot be removed without a quorum.")
 	case m.Learner:
-		return do("Start the learner "+m.Label+". It has no vote, but no other learner can be added beside it. If you do not need it, remove it:", remove)
+		return do("Start the learner "+m.Label+orReadItsLog+" It has no vote, but no other learner can be added beside it. "+
+			"If you do not need it, remove it:", remove)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Start " + m.Label + " with the settings that `member add` printed: it counts towards the quorum, and cannot be removed without one. " +
 			"If that is impossible, follow the runbook EtcdQuorumLost.")
 	}
-	return do("Start "+m.Label+". Until then, it counts towards the quorum without contributing to it. If you do not need it, remove it:", remove)
+	return do("Start "+m.Label+orReadItsLog+" Until it joins, it counts towards the quorum without contributing to it. "+
+		"If you do not need it, remove it:", remove)
 }
 
 // reachAllMembers suggests to mend TLS, and to configure an endpoint for each member. A missing answer

@@ -130,8 +130,8 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	{
 		ID: JoinPeersUnreachable, Meaning: "A new member gets the member list from none of its peers.", Runbook: "EtcdMemberUnstarted",
 		Steps: fixed("Check that its host reaches the peer URLs as --initial-cluster has them: those members must run, "+
-			"and no firewall may block their peer port. "+
-			"If the whole cluster is new, set --initial-cluster-state=new. This lists the peer URLs:", showMembers),
+			"and no firewall may block their peer port. After EOF or an error of TLS, the log of that peer says why it closed the connection. "+
+			"Set --initial-cluster-state=new only if no member has ever run. This lists the peer URLs:", showMembers),
 	},
 	{
 		ID: JoinListDiffers, Meaning: "The --initial-cluster of a new member differs from the member list.", Runbook: "EtcdMemberUnstarted",

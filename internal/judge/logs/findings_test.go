@@ -124,6 +124,7 @@ func TestLookalikes(t *testing.T) {
 		{log: fatal("listen tcp :443: bind: permission denied"), id: check.FileAccessDenied, text: "its port", step: "below 1024"},
 		{log: journal + "etcd[1]: health check for peer ab could not connect: dial tcp 192.0.2.2:2380: connect: permission denied"},
 		{log: fatal("listen tcp 127.0.0.1:2379: bind: address already in use"), id: check.AddressInUse, text: "its own URLs", step: "twice"},
+		{log: fatal("cannot fetch cluster info from peer urls"), id: check.JoinPeersUnreachable, step: "only if no member has ever run"},
 		{log: fatal("fileutil: file already locked"), id: check.DataDirLocked, text: "start: another process"},
 		{
 			log: line(0, "info", "db file is flocked by another process, or taking too long", ""), id: check.DataDirLocked,
@@ -160,6 +161,7 @@ func TestLookalikes(t *testing.T) {
 		{log: warned(prober, "dial tcp 192.0.2.2:2380: connect: connection refused"), id: check.PeerDown, text: "firewall"},
 		{log: line(0, "info", "aa is starting a new election at term 2", ""), id: check.CauseUnknown, text: "too few members"},
 
+		{log: "x509: cannot validate certificate for 192.0.2.1 because it doesn't contain any IP SANs", id: check.ClientTLSRejected, text: "not name the address"},
 		{log: "Error: etcdserver: not leader", id: check.LeaderChanged, text: "move-leader"},
 		{log: journal + "app[1]: etcd: failed to parse a JWT token: signature is invalid", id: check.TokenExpired, text: "differ in --auth-token"},
 		{log: "E0304 11:12:13.000000 1 leaderelection.go:1] failed to renew lease a/b: timed out", id: check.ControllerLostLease},

@@ -93,6 +93,10 @@ var meanings = []meaning{
 	},
 	{id: check.NoClientCertificate, phrases: []string{"didn't provide a certificate"}},
 	{
+		id: check.ClientTLSRejected, general: true, text: "A certificate does not name the address at which it was reached.",
+		phrases: []string{"doesn't contain any IP SANs", "x509: certificate is valid for", "x509: certificate is not valid for any names"},
+	},
+	{
 		id: check.ClientTLSRejected, general: true,
 		phrases: []string{"x509: ", "tls: bad certificate", "tls: certificate required", "tls: unknown certificate"},
 	},

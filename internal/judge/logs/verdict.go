@@ -154,7 +154,7 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 
 	case byTimeouts:
 		detail := check.NotConnected
-		text := "Connections to %s failed. Its host was down or has another address, or a firewall or the network is in the way: %s."
+		text := "Connections to %s failed. Its host was down, overloaded or has another address, or a firewall or the network is in the way: %s."
 		if containsAny([]byte(total.timeouts.text), "lookup ", "no such host") {
 			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
 		}

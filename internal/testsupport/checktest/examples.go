@@ -43,7 +43,7 @@ var Examples = []Example{
 	{check.RevisionWentBack, Three().With(lowerRevision(0)), "The revision went back from 500 to 50"},
 	{check.MemberDataDiffers, Three().With(lowerRevision(2)), "Member m2 has other data than the rest"},
 
-	{check.MemberUnstarted, Of(Well, Well, Well, Unstarted), "Member 4 was added and has never started."},
+	{check.MemberUnstarted, Of(Well, Well, Well, Unstarted), "Member 4 was added and has never started, or has failed before it joined."},
 	{check.MemberUnstarted, Of(Well, Unstarted).PeerPorts("", ""), "Member 2 was added and has not finished joining."},
 	{check.MemberDown, Of(Well, Well, Killed), "Member m3 does not answer. Nothing listens at its address."},
 	{check.MemberDown, Of(Well, Well, Fails(cluster.ReasonTimeout)).PeerPorts("", "", ""), "Its peer port is open, so its process hangs"},
