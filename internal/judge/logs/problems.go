@@ -141,7 +141,7 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	}
 
 	switch t := typeOf(text, level, e.Lacks("error")); {
-	case t == nil, t.ofPeersOnly && !betweenPeers(m, e, text), t.ofPeersOnly && t.vague && !m.calledLikeByAPeer(e.Time):
+	case t == nil, t.ofPeersOnly && !betweenPeers(m, e, text), t.ofPeersOnly && t.vague && m.tooRareForAPeer(e.Time):
 		a.addWarning(e, text)
 	case a.isOurHandshake(t, m, e, text):
 	case t.id == check.JoinPeersUnreachable:
@@ -154,12 +154,12 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	m.lastWords.add(e, text)
 }
 
-// calledLikeByAPeer notes a connection without TLS, and reports whether it is the third within a second. A peer
-// tries ten times a second (DialRetryFrequency in rafthttp), and a health check or a scanner much less often.
-func (m *member) calledLikeByAPeer(at time.Time) bool {
+// tooRareForAPeer notes a connection without TLS, and reports whether the last three have taken more than a second.
+// A peer tries ten times a second (DialRetryFrequency in rafthttp), and a health check or a scanner much less often.
+func (m *member) tooRareForAPeer(at time.Time) bool {
 	before := m.plainCalls[0]
 	m.plainCalls = [2]time.Time{m.plainCalls[1], at}
-	return at.Sub(before) <= time.Second
+	return !before.IsZero() && at.Sub(before) > time.Second
 }
 
 // soundsWorse reports whether a line only has the words of a problem with files or versions.
