@@ -228,7 +228,8 @@ func TestJudgeSeries(t *testing.T) {
 	judgeAll(t, []judgeCase{
 		{name: "only native histograms", change: func(f *facts) { f.drop(ofNative, fsync+"_") }},
 		{
-			name: "neither form", codes: "series_missing", says: "EtcdServerWALFsyncSlow (critical) cannot fire without " + fsync + "_bucket\n",
+			name: "neither form", codes: "series_missing",
+			says: "EtcdServerWALFsyncSlow (critical) cannot fire without " + fsync + "_bucket, " + fsync + "_count, " + fsync + "_sum\n",
 			change: func(f *facts) {
 				f.drop(ofNative, fsync)
 			},

@@ -66,7 +66,9 @@ func TestRecordingsHaveWhatRulesRead(t *testing.T) {
 	etcdtest.OK(t, err)
 
 	// The recordings are older than these. TestFaults checks what the rules make of them.
-	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_cause", "etcd_monitor_cluster_finding")
+	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_cause", "etcd_monitor_cluster_finding",
+		"etcd_disk_wal_fsync_duration_seconds_sum", "etcd_monitor_member_wal_fsync_duration_seconds_sum",
+		"etcd_disk_backend_commit_duration_seconds_sum", "etcd_monitor_member_backend_commit_duration_seconds_sum")
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
