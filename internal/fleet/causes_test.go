@@ -66,6 +66,25 @@ func TestCauseOutlastsTheIncident(t *testing.T) {
 	}
 }
 
+// A member that has a leader again is not called cut off, although the cause is kept.
+func TestIsolationEndsWithTheNextRound(t *testing.T) {
+	var c causes
+	now := time.Now()
+	for _, isolated := range []bool{true, true, false} {
+		now = now.Add(time.Second)
+		v := &View{Verdict: cluster.Verdict{Leader: cluster.Claim{Leader: 1}, Members: []cluster.Member{
+			{ID: 1, Label: "a", Started: true},
+			{ID: 2, Label: "b", Started: true},
+			{ID: 3, Label: "c", Started: true, Partition: cluster.Known(isolated), HasLeader: cluster.Known(!isolated)},
+		}}}
+
+		f := check.CauseFindings(c.explain(v, false, now), now)[0]
+		if f.ID != check.SlowNetwork || f.Ended.IsZero() != isolated {
+			t.Errorf("isolated: %t, but the finding is %+v", isolated, f)
+		}
+	}
+}
+
 // A cluster that is slow by its health always gets an answer, if only that the cause is unknown.
 func TestCauseOfPoorHealth(t *testing.T) {
 	m := oneMember{now: time.Now()}

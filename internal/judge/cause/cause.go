@@ -35,6 +35,8 @@ type Finding struct {
 	Figures []string // each begins with the label of the member on which it was measured
 	// FromMonitor: the network is slow between us and the member, not between members.
 	FromMonitor bool
+	// OfRound: the last round has shown it, not a period, so it has ended as soon as a round does not.
+	OfRound bool
 }
 
 // Verdict explains why a cluster was slow, stalled or lost its leader.
@@ -52,9 +54,10 @@ func (v Verdict) Named() bool { return v.Findings[0].Kind != Unknown }
 // A sign may be ruled out by another that produces the same figures. Two signs cannot rule each
 // other out, because the compiler rejects variables that depend on each other.
 type sign struct {
-	kind   Kind
-	seen   condition   // the evidence of its own
-	unless []condition // each of these rules it out
+	kind    Kind
+	seen    condition   // the evidence of its own
+	unless  []condition // each of these rules it out
+	ofRound bool        // see Finding.OfRound
 	// describe returns the finding without its kind.
 	describe func(suspect) Finding
 }
@@ -103,7 +106,7 @@ func Find(e Evidence) []Finding {
 			}
 
 			f := g.describe(s)
-			f.Kind = g.kind
+			f.Kind, f.OfRound = g.kind, g.ofRound
 			if !slices.ContainsFunc(found, f.sameCause) {
 				found = append(found, f)
 			}

@@ -14,9 +14,10 @@ const slowRoundTrip = 0.030
 
 // cutOff is a member that answers, but has lost the leader.
 var cutOff = sign{
-	kind:   Network,
-	seen:   func(s suspect) bool { return s.Isolated },
-	unless: []condition{impaired, tooFewToElect},
+	kind:    Network,
+	seen:    func(s suspect) bool { return s.Isolated },
+	unless:  []condition{impaired, tooFewToElect},
+	ofRound: true,
 	describe: func(s suspect) Finding {
 		labels := s.cluster.isolated()
 		var f Finding

@@ -114,7 +114,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 		if c.FromMonitor {
 			f.Detail = FromMonitor
 		}
-		if now.Sub(v.At) >= causeLasts {
+		if now.Sub(v.At) >= causeLasts || (c.OfRound && now.After(v.At)) {
 			f.Ended = v.At
 		}
 		found[i] = f
