@@ -79,12 +79,14 @@ func TestPage(t *testing.T) {
 
 	// A member that stands still for four seconds leaves the cluster degraded for minutes, and a busy
 	// machine may take that long to show it. So nothing below waits for a healthy cluster.
-	follower = e.Member((leaderOf(t, e) + 1) % 3)
-	etcdtest.OK(t, follower.Freeze())
-	t.Logf("frozen: said after %v", b.await(".says", "no answer"))
-	letPass(t, 3*time.Second)
-	etcdtest.OK(t, follower.Thaw())
-	b.await("#m-"+follower.Name(), "serving")
+	if !wanted { // The next pictures are to show one fault.
+		follower = e.Member((leaderOf(t, e) + 1) % 3)
+		etcdtest.OK(t, follower.Freeze())
+		t.Logf("frozen: said after %v", b.await(".says", "no answer"))
+		letPass(t, 3*time.Second)
+		etcdtest.OK(t, follower.Thaw())
+		b.await("#m-"+follower.Name(), "serving")
+	}
 
 	etcdtest.OK(t, e.RaiseNoSpace(t.Context()))
 	b.await(".summary", "the cluster rejects writes")
