@@ -57,7 +57,8 @@ func cutOff() []*scenario {
 		{
 			name: "slow peers", fault: "200 ms of latency between members, in each direction", cluster: proxied(3), heal: heal,
 			inject:   func(r *rig) { etcdtest.OK(r, r.Delay(200*time.Millisecond)) },
-			patience: 7 * time.Minute, // `for` is five minutes here, see patient
+			patience: 7 * time.Minute, // `for` is three minutes here, see patient
+			unsent:   2 * time.Minute, // `for` of EtcdLatencySLOBurn
 			must:     []string{"EtcdProbeLatencyHigh/warning", "EtcdPeerRoundTripSlow/warning", "EtcdServerPeerRoundTripSlow/warning"},
 			// Reads wait for a round of heartbeats, and heartbeats are late.
 			may: with(outage, "EtcdServerSlowReadIndex/warning", "EtcdServerHeartbeatSendFailures/warning"),

@@ -168,6 +168,9 @@ type watch struct {
 	now   map[string]string // state by name, at the last check
 	first []string          // the descriptions of the exporter's alerts that fired first
 	began time.Time         // when the earliest of them did
+
+	firstNames []string      // of those alerts
+	unsent     time.Duration // see scenario
 }
 
 // moments are times since the fault; zero means never.
@@ -209,6 +212,8 @@ func (w *watch) note(list []alert) {
 		if a.State == "firing" && m.firing == 0 {
 			m.firing = after
 			w.noteFirst(a)
+		} else if a.State == "firing" && after <= w.unsent && slices.Contains(w.firstNames, name) {
+			w.first = slices.Compact(append(w.first, a.Annotations["description"]))
 		}
 		w.when[name] = m
 		if w.now[name] != "firing" {
@@ -226,15 +231,15 @@ func (w *watch) noteFirst(a alert) {
 		w.began = time.Now()
 	}
 	if time.Since(w.began) <= interval {
-		w.first = append(w.first, a.Annotations["description"])
+		w.first, w.firstNames = append(w.first, a.Annotations["description"]), append(w.firstNames, a.name())
 	}
 }
 
 // start forgets everything before the fault, which begins now.
-func (w *watch) start() {
+func (w *watch) start(unsent time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.since, w.when, w.first = time.Now(), map[string]moments{}, nil
+	w.since, w.when, w.first, w.firstNames, w.unsent = time.Now(), map[string]moments{}, nil, nil, unsent
 }
 
 // fired returns the alerts that have fired since start, by name.

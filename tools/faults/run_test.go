@@ -41,6 +41,9 @@ type scenario struct {
 	remedies []string
 	// patience is how long to wait for the alerts in must; 0 means detect.
 	patience time.Duration
+	// unsent is the time before which the original rules fire nothing. The search for a cause is not
+	// shortened like the rules, so the first alerts may name it until then.
+	unsent time.Duration
 	// hold is how long no alert may fire, in scenarios without any in must.
 	hold time.Duration
 }
@@ -97,7 +100,7 @@ func (s *scenario) run(t *testing.T) result {
 	if !s.noQuiet {
 		r.quiet()
 	}
-	r.seen.start()
+	r.seen.start(s.unsent)
 	s.inject(r)
 	injected := time.Now()
 	if len(s.must) == 0 {
