@@ -117,7 +117,7 @@ type labelTable struct {
 
 func labelTables() []labelTable {
 	tables := []labelTable{
-		{"reason: why a call failed", "meaning", "reason", []*family{memberUnreachable, probeErrors, digestError}, nil},
+		{"reason: why a call failed", "meaning", "reason", []*family{memberUnreachable, probeErrors, digestError, memberConnectionError}, nil},
 		{"reason: why the quorum is unknown", "meaning", "reason", []*family{quorumUnknown}, nil},
 		{"reason: signs of a split brain", "meaning", "reason", []*family{splitBrain}, [][2]string{
 			{"cluster_id", "The endpoints belong to different etcd clusters: a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters."},

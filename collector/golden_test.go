@@ -40,6 +40,7 @@ func scenarios() []scenario {
 	}
 	return []scenario{
 		{"healthy", viewsOf(observed("prod", list, served(m1), served(m2), ofOldEtcd(served(m3))).withHistory().withDigest().withAdvertised()), someProbes(), &storage},
+		{"one_refusing", viewsOf(observed("prod", list, served(m1), served(m2), served(m3)).withRefusal()), nil, nil},
 		{"one_killed", viewsOf(observed("prod", list, served(m1), served(m2), gone(m3))), nil, nil},
 		{"quorum_lost", viewsOf(observed("prod", list, leaderless(m1), gone(m2), failed(m3, cluster.ReasonTimeout, 5*time.Second))), nil, nil},
 		{"unreachable", viewsOf(observed("prod", list, gone(m1), gone(m2), failed(m3, cluster.ReasonDNS, time.Millisecond))), nil, nil},

@@ -44,6 +44,7 @@ var memberFamilies = []*family{
 	memberUp, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
 	memberPartition, memberDowngrade, memberRTT, memberInfo, memberUnreachable, memberPermitted, memberAdvertised, membershipChanges,
 	memberStalls, memberLastStall, keysFell, discoverySuccess, discoveredEndpoints, clusterInfo,
+	memberAccepts, memberConnectionError, clusterAccepts,
 }
 
 func collectMembers(s *sink, view *fleet.View) {
@@ -58,6 +59,7 @@ func collectMembers(s *sink, view *fleet.View) {
 		s.add(memberAdvertised, bit(a.Reachable), a.Member, cluster.SafeEndpoint(a.URL))
 	}
 	s.add(membershipChanges, float64(view.Track.MembershipChanges))
+	collectNewConnections(s, view)
 	collectStalls(s, view)
 	collectKeyFall(s, view)
 	collectLabels(s, view)

@@ -183,6 +183,16 @@ func (v view) withHistory() view {
 	return v
 }
 
+// withRefusal makes the first member accept new connections, and the second refuse them.
+func (v view) withRefusal() view {
+	members := v.Verdict.Members
+	v.NewConnections = cluster.NewConnections{
+		members[0].ID: nil,
+		members[1].ID: {Member: "m2", Endpoint: "http://m2:2379", Failure: cluster.Failure{Reason: cluster.ReasonRefused}},
+	}
+	return v
+}
+
 // withAdvertised adds a client URL that works, and one that cannot work from
 // another host.
 func (v view) withAdvertised() view {

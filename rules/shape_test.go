@@ -68,7 +68,7 @@ const exporterRules = "etcd-monitor.rules.yml"
 // exporterAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const exporterAlerts = `
-EtcdFindingPersists EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack
+EtcdFindingPersists EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack EtcdNewConnectionsFailing
 EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
 EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
 EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
@@ -126,7 +126,7 @@ var origins = map[string]string{exporterRules: "exporter", nativeRules: "native"
 // pages are the kinds of fault for which a person may be paged.
 var pages = strings.Fields(`quorum_lost cluster_unreachable split_brain cluster_id_mismatch network_partition alarm_active
 	data_inconsistent database_near_quota certificate_expiring wal_fsync_slow latency_slo_burn grpc_error_budget_burn monitor_down
-	quorum_unknown revision_went_back member_data_differs apiserver_database_near_quota apiserver_writes_failing`)
+	quorum_unknown revision_went_back member_data_differs apiserver_database_near_quota apiserver_writes_failing clients_locked_out`)
 
 func TestLabels(t *testing.T) {
 	for file, origin := range origins {

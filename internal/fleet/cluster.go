@@ -254,6 +254,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 	view.Config = m.config()
 	view.Configured, view.PeerPorts = view.Config.Endpoints, m.observer.PeerPorts(&v)
+	view.NewConnections = m.observer.NewConnections(&v)
 	view.Certificates = relevant(m.observer.Certificates(), now)
 	for _, adv := range m.observer.Advertised() {
 		if label, ok := labels[adv.Member]; ok {

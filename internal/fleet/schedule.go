@@ -71,6 +71,10 @@ func (m *monitor) run(ctx context.Context, w Schedule) {
 		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
 	}
 
+	// At first, the persistent connections are new themselves.
+	firstCheck := observe.NewConnectionInterval - m.turn%(observe.NewConnectionInterval/2)
+	background.Repeat(ctx, &wg, firstCheck, func() time.Duration { return m.observer.CheckNewConnections(ctx) })
+
 	wg.Go(func() { m.resumeMark(ctx) })
 	wg.Go(func() { m.refill(ctx, w.MetricsInterval) })
 	if w.HashInterval > 0 {

@@ -50,6 +50,9 @@ type View struct {
 	// BlindSpots are the things that could not be checked, each with its cause.
 	BlindSpots []cluster.BlindSpot
 
+	// NewConnections says which members accept new connections.
+	NewConnections cluster.NewConnections
+
 	// Endpoints are the addresses at which the members last answered, by member.
 	Endpoints    map[cluster.ID]string
 	Configured   []string           // our endpoints, as configured or discovered

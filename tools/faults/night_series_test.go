@@ -109,6 +109,7 @@ func (m moment) scrapeExporter(s sampler, i int) {
 	default:
 		s.flag("etcd_monitor_cluster_has_quorum", m.hasQuorum())
 		s.with(`reason="leaders"`).flag("etcd_monitor_cluster_split_brain", m.anyHas(twoLeaders))
+		s.flag("etcd_monitor_cluster_accepts_connections", !m.locksClientsOut())
 		s.gauge("etcd_monitor_cluster_quorum_size", 2)
 		s.gauge("etcd_monitor_cluster_voters_up", float64(howMany(m.runs)))
 	}
@@ -137,6 +138,7 @@ func (m moment) scrapeExporter(s sampler, i int) {
 // reportMember adds what the exporter says of a member that answers.
 func (m moment) reportMember(s sampler, i int) {
 	s.flag("etcd_monitor_member_partition_suspected", !m.serves(i) && howMany(m.runs) >= 2)
+	s.flag("etcd_monitor_member_accepts_connections", m.accepts(i))
 	s.gauge("etcd_monitor_member_db_size_bytes", m.size(i))
 	s.gauge("etcd_monitor_member_db_quota_bytes", nightQuota)
 	s.histogram("etcd_monitor_member_wal_fsync_duration_seconds", m.serves(i), m.has(i, slowSyncs))

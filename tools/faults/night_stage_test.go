@@ -26,6 +26,7 @@ const (
 	otherData    trouble = "members with other data"
 	twoLeaders   trouble = "split brain"
 	expiringSoon trouble = "certificates near their end"
+	refusing     trouble = "members refuse new connections"
 	unscraped    trouble = "members hidden from Prometheus"
 	exporterDead trouble = "exporters dead"
 	exporterCut  trouble = "exporters cannot connect"
@@ -35,7 +36,7 @@ const (
 // drawn has each trouble as often as it is to be drawn.
 var drawn = []trouble{
 	killed, killed, killed, nodesLost, nodesLost, partitioned, partitioned, partitioned, full, full, nearlyFull, slowSyncs, slowSyncs,
-	otherData, twoLeaders, expiringSoon, unscraped, exporterDead, exporterDead, exporterCut, lockedOut,
+	otherData, twoLeaders, expiringSoon, unscraped, exporterDead, exporterDead, exporterCut, lockedOut, refusing,
 }
 
 // fault is a trouble for a time since the epoch. If it flaps, it lasts for on, and then pauses for off.
@@ -170,6 +171,11 @@ func (m moment) connected(member int) bool { return m.runs(member) && !m.has(mem
 func (m moment) serves(member int) bool    { return m.connected(member) && m.hasQuorum() }
 func (m moment) hasQuorum() bool           { return howMany(m.connected) >= 2 }
 func (m moment) writable() bool            { return m.hasQuorum() && !m.anyHas(full) }
+
+func (m moment) accepts(member int) bool { return m.runs(member) && !m.has(member, refusing) }
+
+// locksClientsOut reports whether only clients that are already connected can work.
+func (m moment) locksClientsOut() bool { return howMany(m.runs) > 0 && howMany(m.accepts) == 0 }
 
 func (m moment) exporterRuns(i int) bool {
 	return i < m.exporters && !m.hits(m.ownerOfExporters(m.cluster), i, exporterDead, nodesLost)

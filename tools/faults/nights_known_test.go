@@ -33,6 +33,12 @@ func TestHardNights(t *testing.T) {
 		"a second outage takes the exporter with it": {
 			setup: both, faults: []fault{inNorth(1, 3, killed, 1, 2), inNorth(9, 22, nodesLost, 0, 1)},
 		},
+		"new clients are locked out, and then the exporter too": {
+			setup: exporter, faults: []fault{inNorth(1, 30, refusing, 0, 1, 2), inNorth(18, 30, exporterCut, 0)},
+		},
+		"the last member that accepts new clients dies": {
+			setup: exporter, faults: []fault{inNorth(1, 25, refusing, 0, 1), inNorth(8, 25, killed, 2)},
+		},
 		"a member with a slow disk dies": {
 			setup: exporter, faults: []fault{inNorth(1, 30, slowSyncs, 2), inNorth(10, 30, killed, 2)},
 		},

@@ -52,6 +52,7 @@ func (n night) test(t *testing.T) {
 
 	for _, cluster := range nightClusters {
 		n.checkOutagesPage(t, p, cluster)
+		n.checkLockoutsPage(t, p, cluster)
 	}
 	for _, f := range n.faults {
 		f.checkResolvedMeansRepaired(t, p)
@@ -149,10 +150,33 @@ func (n night) checkOutagesPage(t *testing.T, p pager, cluster string) {
 	}
 }
 
+// checkLockoutsPage requires a page of its own if an exporter sees that no new client can connect.
+func (n night) checkLockoutsPage(t *testing.T, p pager, cluster string) {
+	const kind = "clients_locked_out"
+	reports := func(a sentAlert) bool { return a.names(cluster) && a.Labels["kind"] == kind }
+
+	var began time.Duration
+	for m := (moment{night: &n, cluster: cluster}); m.at < n.lastRepair(); m.at += scrapeEvery {
+		seen := n.exporterRules && howMany(m.exporterSees) > 0 && m.locksClientsOut()
+		if !seen || slices.Contains(p.dismissed(cluster, m.at), kind) {
+			began = m.at
+		}
+
+		overdue := m.at-began > delayIfObserved+groupInterval
+		if overdue && !slices.ContainsFunc(p.ringing(m.at), reports) {
+			t.Errorf("no page: at %v, new clients of %s have been locked out for %v", m.at, cluster, m.at-began)
+			return
+		}
+	}
+}
+
 // reportedAs is the kind of the page that says that a trouble is there.
 func (f fault) reportedAs() string {
 	if slices.Contains([]trouble{killed, nodesLost, partitioned}, f.trouble) && len(f.hit) >= 2 {
 		return "quorum_lost"
+	}
+	if f.trouble == refusing && len(f.hit) == 3 {
+		return "clients_locked_out"
 	}
 	return map[trouble]string{
 		full: "alarm_active", nearlyFull: "database_near_quota", slowSyncs: "wal_fsync_slow",

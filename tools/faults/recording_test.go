@@ -69,6 +69,10 @@ func TestRecordingsHaveWhatRulesRead(t *testing.T) {
 	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_cause", "etcd_monitor_cluster_finding",
 		"etcd_disk_wal_fsync_duration_seconds_sum", "etcd_monitor_member_wal_fsync_duration_seconds_sum",
 		"etcd_disk_backend_commit_duration_seconds_sum", "etcd_monitor_member_backend_commit_duration_seconds_sum")
+
+	// No recorded fault spares the open connections. The nights have one that does.
+	kept = append(kept, "etcd_monitor_cluster_accepts_connections", "etcd_monitor_member_accepts_connections")
+
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)

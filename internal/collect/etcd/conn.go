@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -32,6 +33,8 @@ type Conn struct {
 	login   *login // nil without a password
 	// withheld: there is a password, but it must not be sent to this address.
 	withheld bool
+
+	newConnection atomic.Pointer[newConnection] // nil before the first check
 }
 
 // Dial prepares a connection. It is not an error if the endpoint does not answer.

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -175,13 +176,24 @@ func speaksPlain(ctx context.Context, dial dialFunc) bool {
 		return false
 	}
 	defer func() { _ = conn.Close() }()
-	const empty = "\x00\x00\x00\x04\x00\x00\x00\x00\x00" // an empty SETTINGS frame
-	if _, err := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+empty); err != nil {
-		return false
+	return exchangeSettings(conn) == nil
+}
+
+// exchangeSettings begins HTTP/2, and returns nil once the server does so too.
+func exchangeSettings(conn net.Conn) error {
+	const settings = 4
+	const emptySettings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+	_, writeErr := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+emptySettings)
+
+	// If the write has failed, a TLS alert with the reason may be waiting.
+	frame := make([]byte, 5) // three bytes of length, the type and the flags
+	if _, err := io.ReadFull(conn, frame); err != nil {
+		return err
 	}
-	frame := make([]byte, 4) // three bytes of length, one of type
-	_, err = io.ReadFull(conn, frame)
-	return err == nil && frame[3] == 4
+	if frame[3] != settings {
+		return cmp.Or(sniff(frame), errUnusable)
+	}
+	return writeErr
 }
 
 // dialProbe opens another connection for a short check.

@@ -43,6 +43,7 @@ var alertKinds = []alertKind{
 	{kind: "quorum_lost", own: []ID{QuorumLost}},
 	{kind: "cluster_unreachable", own: []ID{Unreachable, NotEtcd}},
 	{kind: "quorum_unknown", own: []ID{QuorumUnknown, Unreachable}},
+	{kind: "clients_locked_out", own: []ID{ClientsLockedOut}},
 	{kind: "split_brain", own: []ID{SplitBrain}},
 	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
 	{kind: "data_inconsistent", own: []ID{DataInconsistent}},
@@ -57,6 +58,7 @@ var alertKinds = []alertKind{
 	{kind: "certificate_expiring", own: []ID{CertificateExpired, CertificateExpiring}, byDetail: true},
 
 	{kind: "member_down", own: []ID{MemberDown, MemberUnknown}, ofMember: true},
+	{kind: "connections_failing", own: []ID{ConnectionsFailing}, ofMember: true},
 	{kind: "endpoint_down", own: []ID{EndpointNotMember}},
 	{kind: "member_unstarted", own: []ID{MemberUnstarted}},
 	{kind: "no_fault_tolerance", own: []ID{NoFaultTolerance, TooFewMembers}},

@@ -29,10 +29,10 @@ var (
 	// whenRejected is what follows if connections fail in their handshake.
 	whenRejected = []ID{
 		Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
-		MemberWaitsForPeers,
+		MemberWaitsForPeers, ConnectionsFailing,
 	}
 	// whenOursAreRejected is what follows if only those of clients fail.
-	whenOursAreRejected = []ID{Unreachable, QuorumUnknown, MemberUnknown}
+	whenOursAreRejected = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
 )
 
 var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{
@@ -139,6 +139,7 @@ func findExpiry(s *search) {
 		}
 		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
 		f.sparesPeers = s.sparesPeers(c)
+		f.onlyPeers = strings.HasPrefix(c.Kind, "peer")
 	}
 }
 
@@ -195,7 +196,7 @@ func findMismatches(s *search) {
 // rejectsName reports whether a connection of ours has failed for the name in a server's certificate. With
 // --tls-server-name, it need not have the address at which we see it.
 func (e *Evidence) rejectsName(c cluster.Certificate) bool {
-	return slices.ContainsFunc(e.Verdict.Failed, func(f cluster.EndpointFailure) bool {
+	return slices.ContainsFunc(e.failedEndpoints(), func(f cluster.EndpointFailure) bool {
 		return f.Endpoint == c.Endpoint && f.Failure.Reason == cluster.ReasonTLSNameMismatch
 	})
 }
@@ -229,6 +230,7 @@ func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
 func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
 	f.presenter, f.forClients, f.sparesPeers = s.presenterOf(c), c.Kind == "server", s.sparesPeers(c)
+	f.onlyPeers = c.Kind == "peer"
 	return f
 }
 
@@ -331,9 +333,9 @@ func renew(s *Situation, f Finding) []display.Step {
 }
 
 // mendHandshakes suggests what to check if our TLS handshakes fail, once for each reason.
-func mendHandshakes(s *Situation) (steps []display.Step) {
+func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []display.Step) {
 	done := map[cluster.Reason]bool{}
-	for _, f := range s.Verdict.Failed {
+	for _, f := range failed {
 		r := f.Failure.Reason
 		if !r.TLS() || done[r] {
 			continue

@@ -21,6 +21,8 @@ type Evidence struct {
 	Endpoints  map[cluster.ID]string // at which the members last answered
 	PeerPorts  []cluster.PeerPort
 
+	NewConnections cluster.NewConnections
+
 	Digests map[cluster.ID]cluster.Digest // the members' own metrics, if they are recent
 	Quotas  map[cluster.ID]cluster.Quota
 	Growth  map[cluster.ID]cluster.Growth

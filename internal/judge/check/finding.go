@@ -51,6 +51,7 @@ type Finding struct {
 	presenter   string // the member that presents the certificate, if that is known
 	forClients  bool   // it does so at a client URL, which other members do not use
 	sparesPeers bool   // the members use other certificates between them
+	onlyPeers   bool   // it was seen at a peer URL, which clients do not use
 
 	mayCause []ID           // for a known defect
 	mend     []display.Step // in place of the steps of the entry, with the paths of this host

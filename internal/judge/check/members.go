@@ -25,7 +25,7 @@ var (
 	// withoutAVote is what follows if a voting member does not take part.
 	withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
 	// aboutVotes is what no learner can cause.
-	aboutVotes = slices.Concat(withoutAVote, []ID{QuorumUnknown, ToleranceUnknown})
+	aboutVotes = slices.Concat(withoutAVote, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
@@ -212,7 +212,7 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 // reachAllMembers suggests to mend TLS, and to configure an endpoint for each member. A missing answer
 // proves nothing at an address that is not configured, as it may be in another network.
 func reachAllMembers(s *Situation, f Finding) []display.Step {
-	steps := mendHandshakes(s)
+	steps := mendHandshakes(s, s.Verdict.Failed)
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
 		return append(steps, s.lookAtMember(onHost(f.Member)+", see what holds its database, such as a slow disk or a defragmentation:", showDisk))
 	}

@@ -249,7 +249,7 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 		return nil
 	}
 
-	steps, failed := mendHandshakes(s), s.Verdict.Failed
+	steps, failed := mendHandshakes(s, s.Verdict.Failed), s.Verdict.Failed
 	foreign := func(f cluster.EndpointFailure) bool {
 		return f.Failure.Reason == cluster.ReasonInvalid || f.Failure.Reason == cluster.ReasonUnimplemented
 	}

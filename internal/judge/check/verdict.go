@@ -64,6 +64,8 @@ func explains(cause, effect *Finding) bool {
 		return false
 	case cause.sparesPeers && !slices.Contains(whenOursAreRejected, effect.ID):
 		return false
+	case cause.onlyPeers && effect.ID == ConnectionsFailing:
+		return false
 	case cause.learner && slices.Contains(aboutVotes, effect.ID):
 		return false
 	case effect.byOutage && !cause.ID.Has(Outage|Stops):

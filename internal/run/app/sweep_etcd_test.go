@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -17,7 +18,7 @@ func sweepRows() []sweepRow {
 }
 
 func sweepEtcdRows() []sweepRow {
-	return slices.Concat(sweepRoundRows(), sweepBackgroundRows(), sweepConnectionRows())
+	return slices.Concat(sweepRoundRows(), sweepBackgroundRows(), sweepConnectionRows(), sweepNewConnectionRows())
 }
 
 func sweepOtherRows() []sweepRow {
@@ -238,6 +239,31 @@ func sweepConnectionRows() []sweepRow {
 		},
 		told: digest, faults: webFaults(nil, func(f fake.WebFault) sweepTexts { return sweepBlind("member_metrics", metricsReason(f)) }),
 	}}
+}
+
+// sweepNewConnectionRows has the connections that are opened beside the persistent ones.
+func sweepNewConnectionRows() []sweepRow {
+	wait := func(*sweepLab) string {
+		time.Sleep(2 * time.Minute)
+		return "two minutes have passed"
+	}
+	row := sweepRow{
+		kind: "(new connection)", act: wait,
+		told: sweepTexts{"metrics": `_accepts_connections\{.*\} 1`, "diagnose": "is healthy"},
+	}
+
+	const lockedOut = "No voting member accepts new connections"
+	for reason, wire := range map[string]fake.Wire{"refused": fake.Refuse, "unreachable": fake.Reset, "timeout": fake.Hang} {
+		apply := func(l *sweepLab) {
+			for _, s := range l.etcd.Servers() {
+				time.AfterFunc(20*time.Second, func() { etcdtest.OK(l.t, s.WireNew(wire)) })
+			}
+		}
+		metrics := `(?s)cluster_accepts_connections\S+ 0.*cluster_has_quorum\S+ 1.*member_connection_error\S+reason="` + reason
+		named := sweepTexts{"answer": "passed", "metrics": metrics, "api": lockedOut, "page": lockedOut}
+		row.faults = append(row.faults, sweepFault{name: reason, apply: apply, named: named})
+	}
+	return []sweepRow{row}
 }
 
 func metricsReason(f fake.WebFault) string {

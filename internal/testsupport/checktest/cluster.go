@@ -218,6 +218,20 @@ func (c Cluster) PeerPorts(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
+// Connects returns the cluster in which new connections to m1, m2 and so on fail for these reasons, or work for "".
+func (c Cluster) Connects(reasons ...cluster.Reason) Cluster {
+	c.NewConnections = cluster.NewConnections{}
+	for i, why := range reasons {
+		var failed *cluster.EndpointFailure
+		if why != "" {
+			label := fmt.Sprint("m", i+1)
+			failed = &cluster.EndpointFailure{Member: label, Endpoint: "http://" + label + ":2379", Failure: cluster.Failure{Reason: why}}
+		}
+		c.NewConnections[cluster.ID(i+1)] = failed
+	}
+	return c
+}
+
 // SlowFor returns the cluster with a cause of slowness, which was last seen that long ago.
 func (c Cluster) SlowFor(ago time.Duration, kind cause.Kind, member, text string) Cluster {
 	c.Cause = &cause.Verdict{At: Now.Add(-ago), Symptom: "Reads timed out.", Findings: []cause.Finding{{Kind: kind, Member: member, Text: text}}}

@@ -53,6 +53,9 @@ var Examples = []Example{
 	{check.MemberUnconfirmed, Of(Well, Well, Waits(time.Second)), "it is not known whether it can serve linearizable reads"},
 	{check.Learner, Of(Well, Well, Well, Learner), "Member m4 is a learner."},
 
+	{check.ClientsLockedOut, Of(Well).Connects(cluster.ReasonTLSClientCertRejected), "No voting member accepts new connections"},
+	{check.ConnectionsFailing, Three().Connects("", cluster.ReasonTimeout, ""), "New connections to member m2 fail."},
+
 	{check.PeerPortClosed, Of(Leaderless, Unstarted).PeerPorts("", cluster.ReasonUnreachable), "no route to its peer URL http://m2:2380"},
 	{check.PeerURLLocal, Of(Listed("http://m1:2379", "http://localhost:2380")), "has the peer URL http://localhost:2380"},
 	{check.PeerURLOdd, Of(Well, Well, Listed("http://m3:2379", "http://old:2380")), "has the peer URL http://old:2380"},

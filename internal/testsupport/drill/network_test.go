@@ -86,14 +86,35 @@ var networkDrills = []Drill{{
 		m1.Refused(s.Commands("EtcdCertificateExpiring#mitigation")[0])
 
 		// The runbook says that etcd needs no restart for that.
-		renewed, err := s.Cluster.CA().Issue(etcdtest.Cert{Name: "renewed", Hosts: []string{"127.0.0.1"}, NotAfter: time.Now().AddDate(1, 0, 0)})
-		etcdtest.OK(s.T, err)
-		inUse := filepath.Join(s.Cluster.Dir(), "server-*")
-		m1.Run("cp "+renewed.CertFile+" "+inUse+".crt", "cp "+renewed.KeyFile+" "+inUse+".key")
+		renewFor(s, "127.0.0.1")
 		m1.Follow("EtcdCertificateExpiring#mitigation")
 		s.Recovered(3)
 	},
+}, {
+	Name:    "a renewed certificate locks new clients out",
+	Follows: []string{"EtcdNewConnectionsFailing#diagnosis", "EtcdNewConnectionsFailing#mitigation"},
+	Options: etcdtest.Options{TLS: etcdtest.TLS{Client: true, ClientAuth: true}},
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		renewFor(s, "127.9.9.9")
+		diagnosis := s.Commands("EtcdNewConnectionsFailing#diagnosis")
+		m1.Refused(diagnosis[0])
+		s.Shows(m1.Try(diagnosis[1]), "127.9.9.9")
+
+		renewFor(s, "127.0.0.1")
+		m1.Follow("EtcdNewConnectionsFailing#mitigation")
+		s.Recovered(3)
+	},
 }}
+
+// renewFor replaces the server certificate of all members with one for that host.
+func renewFor(s *Site, host string) {
+	renewed, err := s.Cluster.CA().Issue(etcdtest.Cert{Name: "renewed", Hosts: []string{host}, NotAfter: time.Now().AddDate(1, 0, 0)})
+	etcdtest.OK(s.T, err)
+
+	inUse := filepath.Join(s.Cluster.Dir(), "server-*")
+	s.Machine(1).Run("cp "+renewed.CertFile+" "+inUse+".crt", "cp "+renewed.KeyFile+" "+inUse+".key")
+}
 
 // splitOff forces a member into a cluster of its own while the others go on.
 func splitOff(m *Machine) {

@@ -200,6 +200,42 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - alert: EtcdNewConnectionsFailing
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0 or (
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_accepts_connections
+          )
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: clients_locked_out, type: cluster_health}
+        annotations:
+          summary: 'New connections to etcd cluster {{ $labels.«cluster:» }} fail.'
+          description: >-
+            etcd-monitor cannot open a new connection to any voting member of {{ $labels.«cluster:» }}. Other clients may fail too when they reconnect, so do not restart them. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='clients_locked_out'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'New connections to etcd cluster {{ $labels.«cluster:» }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - alert: EtcdNewConnectionsFailing
+        expr: |-
+          min by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_accepts_connections[3m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: connections_failing, type: cluster_health}
+        annotations:
+          summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} fail.'
+          description: >-
+            etcd-monitor cannot open a new connection to {{ $labels.member }} of {{ $labels.«cluster:» }}. Other clients may fail too when they reconnect. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='connections_failing',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-partition
     rules:
       - alert: EtcdNetworkPartition
@@ -1845,7 +1881,7 @@ groups:
             (
               last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
               and on («cluster:»«keep:, LABEL») (
-                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted",severity!="none"}
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
                 or ALERTS{alertname="EtcdMemberDown"} and on («cluster:», member«keep:, LABEL») etcd_monitor_member_unreachable{reason=~"tls.*"}
               )
               or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])

@@ -40,14 +40,14 @@ func (c condition) absent() bool { return c.dead || c.frozen || c.isolated }
 // members miss it too: they elect another leader, or lose the quorum.
 func (s *Server) Kill() {
 	s.cluster.change(func() { s.condition.dead, s.condition.frozen = true, false })
-	_ = s.port.set(Refuse) // Only listening can fail.
+	_ = s.port.set(Refuse, false) // Only listening can fail.
 	s.port.thaw()
 }
 
 // Restart undoes Kill.
 func (s *Server) Restart() {
 	s.cluster.change(func() { s.condition.dead = false })
-	if err := s.port.set(Serve); err != nil {
+	if err := s.port.set(Serve, false); err != nil {
 		s.port.t.Errorf("restart %s: %v", s.Name, err)
 	}
 }

@@ -148,7 +148,10 @@ func (s *Server) script() Script {
 
 // Wire changes how the member handles connections, and closes the existing
 // ones.
-func (s *Server) Wire(w Wire) error { return s.port.set(w) }
+func (s *Server) Wire(w Wire) error { return s.port.set(w, false) }
+
+// WireNew changes how the member handles new connections, as a firewall does. The existing ones stay.
+func (s *Server) WireNew(w Wire) error { return s.port.set(w, true) }
 
 // Connections returns how many connections are open, and how many there have
 // been in total.

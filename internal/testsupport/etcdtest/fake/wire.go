@@ -127,7 +127,7 @@ func (p *port) sort(c *conn) {
 	}
 }
 
-func (p *port) set(w Wire) error {
+func (p *port) set(w Wire, keepOpen bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if w == Refuse && p.wire != Refuse {
@@ -142,7 +142,9 @@ func (p *port) set(w Wire) error {
 		go p.accept(ln)
 	}
 	p.wire = w
-	p.dropAll()
+	if !keepOpen {
+		p.dropAll()
+	}
 	return nil
 }
 

@@ -1,0 +1,36 @@
+package collector
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
+
+var (
+	memberAccepts = gauge("etcd_monitor_member_accepts_connections",
+		"Whether etcd-monitor can open a new connection to the member, with its TLS settings and without a login. Checked every minute. "+
+			"0: that failed twice while an older connection worked. Absent if the member is down, or if it is unknown.",
+		"cluster", "member")
+	memberConnectionError = gauge("etcd_monitor_member_connection_error",
+		"1 while etcd_monitor_member_accepts_connections is 0; the label reason has the cause.",
+		"cluster", "member", "reason")
+	clusterAccepts = gauge("etcd_monitor_cluster_accepts_connections",
+		"Whether any voting member accepts new connections from etcd-monitor. "+
+			"0: at least one refuses them, and all others do too, or are down. Absent if unknown.",
+		"cluster")
+)
+
+func collectNewConnections(s *sink, view *fleet.View) {
+	v := &view.Verdict
+	flag(s, clusterAccepts, cluster.AcceptsConnections(v, view.NewConnections))
+
+	for i := range v.Members {
+		m := &v.Members[i]
+		failed, known := view.NewConnections[m.ID]
+		if known {
+			s.add(memberAccepts, bit(failed == nil), m.Label)
+		}
+		if failed != nil {
+			s.add(memberConnectionError, 1, m.Label, string(failed.Failure.Reason))
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Connections is about clients that are not connected yet.
+const Connections Subject = "New connections"
+
+// The entries on new connections.
+const (
+	ClientsLockedOut   ID = "clients_locked_out"
+	ConnectionsFailing ID = "connections_failing"
+)
+
+var newConnections = subject{name: Connections, detectors: []func(*search){findLockout, eachMember(findFailingConnections)}, checks: []Check{
+	{
+		ID: ClientsLockedOut, Meaning: "No voting member accepts new connections from us, although an older connection works.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdNewConnectionsFailing",
+		Steps: fixed("Do not restart clients that still work. Find out whether the fault is only ours, on the host of another client:",
+			"etcdctl endpoint health"),
+	},
+	{
+		ID: ConnectionsFailing, Meaning: "New connections to a member fail, although an older one has worked.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNewConnectionsFailing",
+		Limits:   "The exporter connects once a minute, and repeats a failed attempt after 10 seconds.",
+		Explains: []ID{ClientsLockedOut}, Steps: findOutWhyConnectionsFail,
+	},
+}}
+
+func findLockout(s *search) {
+	if cluster.IsFalse(cluster.AcceptsConnections(&s.Verdict, s.NewConnections)) {
+		s.add(ClientsLockedOut, cluster.Critical, "", "No voting member accepts new connections from us.")
+	}
+}
+
+func findFailingConnections(s *search, m *cluster.Member) {
+	failed := s.NewConnections[m.ID]
+	if failed == nil {
+		return
+	}
+
+	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s fail.", m.Label)
+	f.Figures = failures([]cluster.EndpointFailure{*failed})
+	f.silent = !failed.Failure.Reason.TLS()
+	f.learner = m.Learner
+}
+
+// failedEndpoints returns the endpoints at which requests or new connections fail.
+func (e *Evidence) failedEndpoints() []cluster.EndpointFailure {
+	all := slices.Clone(e.Verdict.Failed)
+	for i := range e.Verdict.Members {
+		if failed := e.NewConnections[e.Verdict.Members[i].ID]; failed != nil {
+			all = append(all, *failed)
+		}
+	}
+	return all
+}
+
+func findOutWhyConnectionsFail(s *Situation, f Finding) []display.Step {
+	var failed cluster.EndpointFailure
+	if m := s.member(f.Member); m != nil && s.NewConnections[m.ID] != nil {
+		failed = *s.NewConnections[m.ID]
+	}
+
+	switch reason := failed.Failure.Reason; {
+	case reason == cluster.ReasonDNS:
+		return do("The host name no longer resolves here. Check its DNS record, and the name servers of this host.")
+	case reason == cluster.ReasonTLS: // The scheme is right, because it has worked.
+		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log has the error:")
+	case reason.TLS():
+		return mendHandshakes(s, []cluster.EndpointFailure{failed})
+	}
+	return s.readLog("Check the firewalls and proxies on the way to the member, and whether it has run out of file descriptors:")
+}

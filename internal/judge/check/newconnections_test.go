@@ -1,0 +1,47 @@
+package check_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+)
+
+func TestClientsLockedOut(t *testing.T) {
+	const fails, wrongName = cluster.ReasonRefused, cluster.ReasonTLSNameMismatch
+	server := cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1", Names: "other"}
+	peer := cluster.Certificate{Kind: "peer", Endpoint: "http://m1:2380", MissingName: "m1", Names: "other"}
+
+	for _, test := range []struct {
+		name    string
+		cluster Cluster
+		cause   string // a part of the text of the page; empty if there must be none
+	}{
+		{name: "all refuse", cluster: Three().Connects(fails, fails, fails), cause: "connection refused"},
+		{name: "one accepts", cluster: Three().Connects(fails, fails, "")},
+		{name: "one is not checked", cluster: Three().Connects(fails, fails)},
+		{name: "one was never reached", cluster: Of(Well, Well, Unasked).Connects(fails, fails)},
+		{name: "one is down", cluster: Of(Well, Well, Killed).Connects(fails, fails), cause: "connections_failing on m1 and m2"},
+		{name: "one never started", cluster: Of(Well, Well, Unstarted).Connects(fails, fails), cause: "connection refused"},
+		{name: "one was restarted", cluster: Of(Well, Well, Fails(wrongName)).Connects(wrongName, wrongName), cause: "another host name"},
+		{name: "all are down", cluster: Of(Killed, Killed, Killed)},
+		{name: "only a learner accepts", cluster: Of(Well, Learner).Connects(fails, ""), cause: "connection refused"},
+		{name: "only a learner refuses", cluster: Of(Learner, Killed).Connects(fails)},
+		{name: "its certificate is the cause", cluster: Of(Well).Connects(wrongName).Presents(server), cause: "does not name m1"},
+		{name: "that for peers is not", cluster: Of(Well).Connects(wrongName).Presents(peer), cause: "Cause (connections_failing"},
+	} {
+		view := test.cluster.Judged()
+		all := view.Explanations()
+
+		var got string
+		if i := slices.IndexFunc(all, func(e check.Explanation) bool { return check.OfKind(e.Kind) == check.ClientsLockedOut }); i >= 0 {
+			got = all[i].Text
+		}
+		if (got == "") != (test.cause == "") || !strings.Contains(got, test.cause) {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.cause)
+		}
+	}
+}
