@@ -76,9 +76,15 @@ const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
 
 // mendNames offers NAT as a reason only if no handshake has shown that a certificate lacks the address of its own URL.
 func mendNames(s *Situation, f Finding) []display.Step {
+	const reissue = "Issue a new certificate from the CA of the cluster, with the addresses of that host; " +
+		"renewing keeps the wrong ones. There, this shows what it names:"
+
+	// The name that we expect has worked before, so it is the certificate that has changed.
+	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
+		return do(reissue, showNames)
+	}
 	if f.Source == Handshakes || s.peersPresent(f) {
-		return oursFirst(expectItsName, "Issue a new certificate from the CA of the cluster, with the addresses of that host; "+
-			"renewing keeps the wrong ones. There, this shows what it names:", showNames)(s, f)
+		return oursFirst(expectItsName, reissue, showNames)(s, f)
 	}
 
 	return []display.Step{
