@@ -26,7 +26,7 @@ These are the metrics that the exporter serves at ` + "`/metrics`" + `. The page
 * **If several exporters monitor one cluster,** each of them has all series. Combine the exporters first, and only then add up the members: ` + "`sum by (cluster) (max by (cluster, member) (...))`" + `.
 * **The exporter's own counters start at 0** and are never absent. The exception is the counters of a member's probes, which appear with the first sample and disappear when the member is removed.
 * **Times** are Unix time. **IDs** are hexadecimal, as etcdctl prints them.
-* **The formats** are text, OpenMetrics, and protobuf with Prometheus' native histograms. To request only some metrics, name each in the URL: ` + "`/metrics?name[]=etcd_monitor_cluster_up`" + `.
+* **The formats** are text, OpenMetrics, and protobuf with Prometheus' native histograms. In OpenMetrics, go_memstats_alloc_bytes_total has no type, because as a counter it would clash with a gauge. To request only some metrics, name each in the URL: ` + "`/metrics?name[]=etcd_monitor_cluster_up`" + `.
 
 ## How old a value can be
 

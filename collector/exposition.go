@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 
 	dto "github.com/prometheus/client_model/go"
@@ -54,6 +55,9 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 		x.families = encoded(e.clusters(views), format, log)
 	}
 	wg.Wait()
+	if format.FormatType() == expfmt.TypeOpenMetrics {
+		untypeClashes(self)
+	}
 	x.families = append(x.families, encoded(self, format, log)...)
 	slices.SortFunc(x.families, func(a, b written) int { return cmp.Compare(a.name, b.name) })
 
@@ -65,6 +69,24 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 	}
 	x.end = end.Bytes()
 	return x
+}
+
+// untypeClashes removes the type of each counter whose name without _total is that of another family,
+// such as go_memstats_alloc_bytes_total. OpenMetrics would declare both under one name, and strict
+// parsers then reject the whole response. The series keep their names.
+func untypeClashes(families []*dto.MetricFamily) {
+	for _, f := range families {
+		name, total := strings.CutSuffix(f.GetName(), "_total")
+		clashes := total && slices.ContainsFunc(families, func(other *dto.MetricFamily) bool { return other.GetName() == name })
+		if !clashes || f.GetType() != dto.MetricType_COUNTER {
+			continue
+		}
+
+		f.Type = dto.MetricType_UNTYPED.Enum()
+		for _, m := range f.Metric {
+			m.Untyped, m.Counter = &dto.Untyped{Value: m.Counter.Value}, nil
+		}
+	}
 }
 
 // encoded encodes whole families. If one fails, the others are not affected.

@@ -131,6 +131,39 @@ func TestNoSeriesIsNaN(t *testing.T) {
 	})
 }
 
+// In OpenMetrics, a family reserves its name with all suffixes of its type.
+func TestOpenMetricsNamesDoNotClash(t *testing.T) {
+	suffixes := map[string][]string{
+		"counter":   {"_total", "_created"},
+		"summary":   {"_count", "_sum", "_created"},
+		"histogram": {"_count", "_sum", "_bucket", "_created"},
+	}
+	for _, sc := range scenarios() {
+		_, body := get(t, sc.handler(t), http.Header{"Accept": {"application/openmetrics-text;version=1.0.0"}})
+		reserved := map[string]bool{}
+		for line := range strings.Lines(body) {
+			declaration, found := strings.CutPrefix(strings.TrimSpace(line), "# TYPE ")
+			if !found {
+				continue
+			}
+
+			name, kind, _ := strings.Cut(declaration, " ")
+			for _, suffix := range append(suffixes[kind], "") {
+				if reserved[name+suffix] {
+					t.Errorf("%s: two families reserve %s", sc.name, name+suffix)
+				}
+				reserved[name+suffix] = true
+			}
+		}
+
+		for _, series := range []string{"go_memstats_alloc_bytes", "go_memstats_alloc_bytes_total"} {
+			if !strings.Contains(body, "\n"+series+" ") {
+				t.Errorf("%s: there is no %s", sc.name, series)
+			}
+		}
+	}
+}
+
 func TestFormatsAreNegotiated(t *testing.T) {
 	sc := scenarios()[0]
 	t.Run("OpenMetrics", func(t *testing.T) {
