@@ -343,18 +343,43 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # increase() extrapolates, by much if a series is short, so this takes the larger of
-      # two counts that are never too high. The first is exact unless the member has
-      # restarted. The second leaves out each reset, and the first leader that the member
-      # sees after it.
-      - record: etcd_server:leader_changes:count1h
+      # The leaders that each member has found. increase() extrapolates, by much if a series is
+      # short, so this takes the larger of two counts that are never too high. The first is exact
+      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # that the member sees after it.
+      - record: etcd_server:leaders_seen:count1h
         expr: >-
-          max by (cluster, job, via) (label_replace(label_join(
+          max by (cluster, job, via, server_id) (label_replace(label_join(
+            topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+              
             last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
             or label_replace(
               changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
             , "across", "restarts", "", "")
+          
+            )
           , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # A member also counts when it finds the same leader again. So a count must be reached by
+      # two members, and by one that has led. Leaders that crash lose their counts, so the result
+      # is at least the number of times that a member was seen to stop leading.
+      - record: etcd_server:leader_changes:count1h
+        expr: >-
+          max by (cluster, job, via) (
+            min by (cluster, job, via) (
+              topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
+              or max by (cluster, job, via) (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by (cluster, job, via) (max by (cluster, job, via, server_id) (label_replace(label_join(
+                topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+                * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+                  resets(etcd_server_is_leader[1h])
+                )
+              , "was", "", "job"), "job", "", "cluster", ".+")))
+            , "across", "restarts", "", "")
+          )
 
       # Restarting the leader, or moving leadership away before a restart, is one change.
       # The limit is for a rolling restart of three members; each further member of that
@@ -377,7 +402,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
-            A member of {{ $labels.cluster }} saw {{ $value | humanize }} leader changes within an hour. Each change
+            The leader of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour. Each change
             stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
@@ -1226,38 +1251,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The comparison is with the lowest number of the last hour, so that keys which come
-      # and go, such as a benchmark's, make no fall. Only the leader counts: it neither
-      # lags nor loads a snapshot. If it has just started, the cluster may have been restored.
-      - record: etcd_server:keys_fell
-        expr: >-
-          max by (cluster, job, via) (label_replace(label_join(
-            min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total >= 100
-            and (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total)
-            / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) >= 0.1
-            and on (cluster, job, instance) etcd_server_is_leader == 1
-            and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
-            and on (cluster, job, instance) etcd_server_id
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-
-      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
-      - alert: EtcdServerKeysFell
-        expr: >-
-          max by (cluster, via) (label_replace(label_join(
-            max_over_time(etcd_server:keys_fell[55m])
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
-        annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
-          description: >-
-            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
-            save a snapshot now: deleted keys stay in the history only until the next compaction.
-          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
-          command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of a member of {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
       # An expired lease is revoked on every member, so the revocations already
       # include the expired leases.
       - alert: EtcdServerLeaseExplosion
@@ -1412,6 +1405,59 @@ groups:
           max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
             (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
+
+      # Only the leader's keys count: it neither lags nor loads a snapshot.
+      - record: etcd_server:keys
+        expr: >-
+          max by (cluster, job, via) (label_replace(label_join(
+            etcd_debugging_mvcc_keys_total
+            and on (cluster, job, instance) etcd_server_is_leader == 1
+            and on (cluster, job, instance) etcd_server_id
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Keys were deleted, or the cluster has come back without them under a new ID.
+      - record: etcd_server:keys_fell
+        expr: >-
+          max by (cluster, job, via) (label_replace(label_join(
+            (
+              (
+                min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total
+                and on (cluster, job, instance) etcd_server_is_leader == 1
+                and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
+                and on (cluster, job, instance) etcd_server_id
+              )
+              or (
+                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                and on (cluster, job, via) (
+                  etcd_server:leader
+                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
+                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                )
+              )
+            ) >= 100
+            and (
+              (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
+              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+            ) >= 0.1
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+      - alert: EtcdServerKeysFell
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            max_over_time(etcd_server:keys_fell[55m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
+            save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # A follower may be behind its old revision after a restart, but a leader has all entries.
       - record: etcd_server:revision_fell

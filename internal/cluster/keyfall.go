@@ -34,6 +34,7 @@ type KeyReading struct {
 	KeyCount
 
 	Member    ID
+	Cluster   ID
 	Started   Opt[float64] // when its process started, in Unix seconds
 	Confirmed bool         // it served a linearizable read in the last round, so it does not lag
 }
@@ -49,7 +50,7 @@ func KeyReadingOf(m *Member, d Digest) (KeyReading, bool) {
 
 	return KeyReading{
 		KeyCount: KeyCount{At: d.At, Keys: int64(keys), Revision: int64(revision)},
-		Member:   m.ID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
+		Member:   m.ID, Cluster: m.ClusterID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
 	}, true
 }
 
@@ -59,11 +60,19 @@ type KeyFallLimits struct {
 	Keys     float64
 }
 
+// reached reports whether a fall between these numbers of keys counts.
+func (l KeyFallLimits) reached(from, to int64) bool {
+	lost := float64(from - to)
+	return lost > 0 && lost >= l.Keys && lost/float64(from) >= l.Fraction
+}
+
 // KeyFall is a sharp fall in the number of keys.
 type KeyFall struct {
 	Before, After KeyCount
 	// Continued: the fall was reported before, went on, and these are its final numbers.
 	Continued bool
+	// Replaced is set if the keys were not deleted: a cluster with another ID lacks them.
+	Replaced bool
 }
 
 // Lost is how many keys fewer there are.
@@ -71,6 +80,11 @@ func (f KeyFall) Lost() int64 { return f.Before.Keys - f.After.Keys }
 
 // Describe returns the fall in a sentence or two.
 func (f KeyFall) Describe() string {
+	if f.Replaced {
+		return fmt.Sprintf("The number of keys fell from %d to %d, and the cluster has a new ID: it has lost its data, or was restored from an older backup.",
+			f.Before.Keys, f.After.Keys)
+	}
+
 	numbers := fmt.Sprintf("from %d to %d between revisions %d and %d", f.Before.Keys, f.After.Keys, f.Before.Revision, f.After.Revision)
 	if f.Continued {
 		return "The number of keys went on falling, in all " + numbers + "."
@@ -83,6 +97,10 @@ func (f KeyFall) Describe() string {
 type KeyHistory struct {
 	readAt  map[ID]time.Time  // of each member's last reading, which must not count twice
 	running map[ID]KeyReading // members that are known to belong to the history of the counts
+
+	cluster ID // to which the counts belong
+	// lastRestart has the counts around the last restart of all members.
+	lastRestart KeyFall
 
 	// recent has the counts of the last keyFallPeriod, and the one before them.
 	recent []KeyCount
@@ -99,7 +117,7 @@ func (h *KeyHistory) Record(readings []KeyReading, limits KeyFallLimits) (KeyFal
 	readings = h.unseen(readings)
 	witnesses := slices.DeleteFunc(slices.Clone(readings), func(r KeyReading) bool { return !h.keptRunning(r) })
 	if len(witnesses) == 0 {
-		return h.restart(readings)
+		return h.restart(readings, limits)
 	}
 
 	for _, r := range readings {
@@ -154,12 +172,15 @@ func (h *KeyHistory) unseen(readings []KeyReading) (unseen []KeyReading) {
 // keptRunning reports whether the member has not restarted since its last reading.
 func (h *KeyHistory) keptRunning(r KeyReading) bool {
 	last, known := h.running[r.Member]
-	return known && r.Started == last.Started && r.Revision >= last.Revision
+	return known && r.Cluster == last.Cluster && r.Started == last.Started && r.Revision >= last.Revision
 }
 
 // restart continues with members that have all just started or are new. The cluster may have been
 // restored, so what they lack was not deleted. The older counts stay, as a benchmark may be running.
-func (h *KeyHistory) restart(readings []KeyReading) (KeyFall, bool) {
+//
+// Lost data then shows as a revision that went back. Revisions under two cluster IDs cannot be
+// compared, so in that case the keys are, however long the cluster was down.
+func (h *KeyHistory) restart(readings []KeyReading, limits KeyFallLimits) (KeyFall, bool) {
 	readings = slices.DeleteFunc(readings, func(r KeyReading) bool { return !r.Confirmed })
 	if len(readings) == 0 {
 		return KeyFall{}, false
@@ -170,8 +191,24 @@ func (h *KeyHistory) restart(readings []KeyReading) (KeyFall, bool) {
 		h.running[r.Member] = r
 	}
 
-	h.add(newestCount(readings))
-	return h.endFall()
+	change := KeyFall{After: newestCount(readings), Replaced: readings[0].Cluster != h.cluster}
+	if len(h.recent) > 0 {
+		change.Before = h.recent[len(h.recent)-1]
+	}
+	// The metrics of a member that has kept its own ID may be read before a round shows that of the cluster.
+	unreported := h.lastRestart.Lost() > 0 && !h.lastRestart.Replaced
+	if unreported && change.After.At.Sub(h.lastRestart.After.At) < keyFallPause {
+		change.Before = h.lastRestart.Before
+	}
+	h.cluster, h.lastRestart = readings[0].Cluster, change
+
+	h.add(change.After)
+	fall, found := h.endFall()
+	if change.Replaced && limits.reached(change.Before.Keys, change.After.Keys) {
+		h.fall = change
+		return change, true
+	}
+	return fall, found
 }
 
 // newestCount returns the count at the highest revision. Among equals it takes the highest count,
@@ -205,7 +242,7 @@ func (h *KeyHistory) settle(until time.Time) {
 // findFall compares the newest count with the lowest of the older ones.
 func (h *KeyHistory) findFall(now KeyCount, limits KeyFallLimits) (KeyFall, bool) {
 	level := h.lows[0].Keys
-	if lost := float64(level - now.Keys); lost <= 0 || lost < limits.Keys || lost/float64(level) < limits.Fraction {
+	if !limits.reached(level, now.Keys) {
 		return KeyFall{}, false
 	}
 

@@ -54,6 +54,7 @@ func TestKeyFalls(t *testing.T) {
 	restarted := func(r KeyReading) KeyReading { r.Started = Known(2.0); return r }
 	behind := func(r KeyReading) KeyReading { r.Confirmed = false; return r }
 	ageless := func(r KeyReading) KeyReading { r.Started = Opt[float64]{}; return r }
+	anew := func(r KeyReading) KeyReading { r.Cluster = 2; return restarted(r) }
 	usual := allKeys(2*hour, 5000, 10)
 
 	decline := func(pause time.Duration, by, steps int64) (all []keyStep) {
@@ -105,6 +106,11 @@ func TestKeyFalls(t *testing.T) {
 		{"a deletion after a restore, without start times", []keyStep{
 			keysFor(hour, ageless(keysAt(1, 5000, 10))), keysFor(0, ageless(keysAt(1, 1000, 5))), keysFor(0, ageless(keysAt(1, 500, 6))),
 		}, []string{"1000@5 500@6"}},
+		{"empty under a new ID", []keyStep{usual, keysFor(hour, anew(keysAt(7, 0, 1)), anew(keysAt(8, 0, 1)))}, []string{"5000@10 0@1"}},
+		{"and hours later", []keyStep{usual, keysFor(3 * hour), keysFor(hour, anew(keysAt(7, 0, 1)))}, []string{"5000@10 0@1"}},
+		{"and soon after it was filled", []keyStep{allKeys(minute, 0, 1), allKeys(0, 5000, 10), keysFor(hour, anew(keysAt(7, 0, 1)))}, []string{"5000@10 0@1"}},
+		{"and the ID is seen late", []keyStep{usual, keysFor(0, restarted(keysAt(1, 0, 1))), keysFor(hour, anew(keysAt(1, 0, 1)))}, []string{"5000@10 0@1"}},
+		{"a restore with its keys under a new ID", []keyStep{usual, keysFor(0, behind(anew(keysAt(8, 0, 1)))), keysFor(hour, anew(keysAt(7, 4900, 9)))}, nil},
 		{"no metrics", []keyStep{usual, keysFor(10 * minute), usual}, nil},
 		{"a deletion while there are no metrics", []keyStep{usual, keysFor(10 * minute), allKeys(0, 3000, 11)}, []string{"5000@10 3000@11"}},
 		{"no metrics for hours", []keyStep{usual, keysFor(2 * hour), allKeys(hour, 3000, 11)}, nil},

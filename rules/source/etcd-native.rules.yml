@@ -343,18 +343,33 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # increase() extrapolates, by much if a series is short, so this takes the larger of
-      # two counts that are never too high. The first is exact unless the member has
-      # restarted. The second leaves out each reset, and the first leader that the member
-      # sees after it.
-      - record: etcd_server:leader_changes:count1h
+      # The leaders that each member has found. increase() extrapolates, by much if a series is
+      # short, so this takes the larger of two counts that are never too high. The first is exact
+      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # that the member sees after it.
+      - record: etcd_server:leaders_seen:count1h
         expr: >-
-          max by (cluster, job, via) (@cluster_or_job(
+          @by_member_of_last_hour(
             last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
             or label_replace(
               changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
             , "across", "restarts", "", "")
-          ))
+          )
+
+      # A member also counts when it finds the same leader again. So a count must be reached by
+      # two members, and by one that has led. Leaders that crash lose their counts, so the result
+      # is at least the number of times that a member was seen to stop leading.
+      - record: etcd_server:leader_changes:count1h
+        expr: >-
+          max by (cluster, job, via) (
+            min by (cluster, job, via) (
+              topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
+              or max by (cluster, job, via) (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by (cluster, job, via) (@by_member_of_last_hour(resets(etcd_server_is_leader[1h])))
+            , "across", "restarts", "", "")
+          )
 
       # Restarting the leader, or moving leadership away before a restart, is one change.
       # The limit is for a rolling restart of three members; each further member of that
@@ -377,7 +392,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
-            A member of {{ $labels.cluster }} saw {{ $value | humanize }} leader changes within an hour. Each change
+            The leader of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour. Each change
             stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
@@ -1199,38 +1214,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The comparison is with the lowest number of the last hour, so that keys which come
-      # and go, such as a benchmark's, make no fall. Only the leader counts: it neither
-      # lags nor loads a snapshot. If it has just started, the cluster may have been restored.
-      - record: etcd_server:keys_fell
-        expr: >-
-          max by (cluster, job, via) (@cluster_or_job(
-            min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total >= 100
-            and (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total)
-            / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) >= 0.1
-            and on (cluster, job, instance) etcd_server_is_leader == 1
-            and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
-            and on (cluster, job, instance) etcd_server_id
-          ))
-
-      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
-      - alert: EtcdServerKeysFell
-        expr: >-
-          max by (cluster, via) (@job_as_cluster(
-            max_over_time(etcd_server:keys_fell[55m])
-          ))
-        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
-        annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
-          description: >-
-            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
-            save a snapshot now: deleted keys stay in the history only until the next compaction.
-          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
-          command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of a member of {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
       # An expired lease is revoked on every member, so the revocations already
       # include the expired leases.
       - alert: EtcdServerLeaseExplosion
@@ -1385,6 +1368,47 @@ groups:
           max by (cluster, job, via, server_id) (label_replace(@cluster_or_job(
             (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
           ), "server_id", "$1", "Remote", "(.*)"))
+
+      # Only the leader's keys count: it neither lags nor loads a snapshot.
+      - record: etcd_server:keys
+        expr: >-
+          max by (cluster, job, via) (@cluster_or_job(
+            etcd_debugging_mvcc_keys_total
+            and on (cluster, job, instance) etcd_server_is_leader == 1
+            and on (cluster, job, instance) etcd_server_id
+          ))
+
+      # Keys were deleted, or the cluster has come back without them under a new ID.
+      - record: etcd_server:keys_fell
+        expr: >-
+          max by (cluster, job, via) (@cluster_or_job(
+            (
+              @keys_deleted()
+              or @keys_not_restored()
+            ) >= 100
+            and (
+              (@usual_keys() - etcd_debugging_mvcc_keys_total) / @usual_keys()
+              or (@earlier_keys() - etcd_server:keys) / @earlier_keys()
+            ) >= 0.1
+          ))
+
+      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+      - alert: EtcdServerKeysFell
+        expr: >-
+          max by (cluster, via) (@job_as_cluster(
+            max_over_time(etcd_server:keys_fell[55m])
+          ))
+        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
+            save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # A follower may be behind its old revision after a restart, but a leader has all entries.
       - record: etcd_server:revision_fell

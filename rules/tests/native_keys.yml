@@ -99,3 +99,45 @@ tests:
       - {series: 'etcd_server_id{cluster="follower loads a snapshot",instance="m2:2379",job="etcd",server_id="a2"}', values: '1x160'}
     promql_expr_test:
       - {eval_time: 160m, expr: 'count_over_time(ALERTS{alertname="EtcdServerKeysFell"}[160m])', exp_samples: []}
+
+  - name: a cluster returns under a new ID, with or without its keys
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{cluster="empty",instance="old",job="etcd",server_id="a1"}', values: '1x9 stale'}
+      - {series: 'etcd_server_is_leader{cluster="empty",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="empty",instance="old",job="etcd"}', values: '5000x9 stale'}
+      - {series: 'etcd_server_has_leader{cluster="empty",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_current_revision{cluster="empty",instance="old",job="etcd"}', values: '9000x9 stale'}
+      - {series: 'etcd_server_id{cluster="empty",instance="new",job="etcd",server_id="b1"}', values: '_x11 1x10'}
+      - {series: 'etcd_server_is_leader{cluster="empty",instance="new",job="etcd"}', values: '_x11 1x10'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="empty",instance="new",job="etcd"}', values: '_x11 0x10'}
+      - {series: 'etcd_server_id{cluster="empty after hours",instance="old",job="etcd",server_id="a1"}', values: '1x9 stale'}
+      - {series: 'etcd_server_is_leader{cluster="empty after hours",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="empty after hours",instance="old",job="etcd"}', values: '5000x9 stale'}
+      - {series: 'etcd_server_has_leader{cluster="empty after hours",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_current_revision{cluster="empty after hours",instance="old",job="etcd"}', values: '9000x9 stale'}
+      - {series: 'etcd_server_id{cluster="empty after hours",instance="new",job="etcd",server_id="b1"}', values: '_x130 1x10'}
+      - {series: 'etcd_server_is_leader{cluster="empty after hours",instance="new",job="etcd"}', values: '_x130 1x10'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="empty after hours",instance="new",job="etcd"}', values: '_x130 0x10'}
+      - {series: 'etcd_server_id{cluster="restored",instance="old",job="etcd",server_id="a1"}', values: '1x9 stale'}
+      - {series: 'etcd_server_is_leader{cluster="restored",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="restored",instance="old",job="etcd"}', values: '5000x9 stale'}
+      - {series: 'etcd_server_has_leader{cluster="restored",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_current_revision{cluster="restored",instance="old",job="etcd"}', values: '9000x9 stale'}
+      - {series: 'etcd_server_id{cluster="restored",instance="new",job="etcd",server_id="b1"}', values: '_x11 1x10'}
+      - {series: 'etcd_server_is_leader{cluster="restored",instance="new",job="etcd"}', values: '_x11 1x10'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="restored",instance="new",job="etcd"}', values: '_x11 4501x10'}
+      - {series: 'etcd_server_id{cluster="same ID",instance="old",job="etcd",server_id="a1"}', values: '1x9 stale'}
+      - {series: 'etcd_server_is_leader{cluster="same ID",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="same ID",instance="old",job="etcd"}', values: '5000x9 stale'}
+      - {series: 'etcd_server_has_leader{cluster="same ID",instance="old",job="etcd"}', values: '1x9 stale'}
+      - {series: 'etcd_debugging_mvcc_current_revision{cluster="same ID",instance="old",job="etcd"}', values: '9000x9 stale'}
+      - {series: 'etcd_server_id{cluster="same ID",instance="new",job="etcd",server_id="a1"}', values: '_x11 1x10'}
+      - {series: 'etcd_server_is_leader{cluster="same ID",instance="new",job="etcd"}', values: '_x11 1x10'}
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="same ID",instance="new",job="etcd"}', values: '_x11 0x10'}
+    promql_expr_test:
+      - eval_time: 140m
+        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdServerKeysFell"}[140m]))
+        exp_samples:
+          - {value: 1, labels: '{cluster="empty"}'}
+          - {value: 1, labels: '{cluster="empty after hours"}'}

@@ -34,7 +34,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster east keeps changing.
               description: >-
-                A member of east saw 4 leader changes within an hour. Each change stops writes for seconds.
+                The leader of east changed 4 times within an hour. Each change stops writes for seconds.
               resolved: The leader of etcd cluster east changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: the host of a member of east, as root
@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster prod keeps changing.
               description: >-
-                A member of prod saw 5 leader changes within an hour. Each change stops writes for seconds.
+                The leader of prod changed 5 times within an hour. Each change stops writes for seconds.
               resolved: The leader of etcd cluster prod changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: the host of a member of prod, as root
@@ -103,3 +103,51 @@ tests:
       - {series: 'etcd_server_leader_changes_seen_total{cluster="c",instance="1",job="etcd"}', values: '90x9 0x2 1x80'}
     promql_expr_test:
       - {eval_time: 1h10m, expr: 'count_over_time(ALERTS{alertname="EtcdServerLeaderFlapping",alertstate="firing"}[70m])', exp_samples: []}
+
+  - name: a follower that finds the same leader again is no leader change, but leaders that crash are
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{cluster="two followers",instance="1",job="etcd",server_id="1"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="two followers",instance="1",job="etcd"}', values: '0x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="two followers",instance="1",job="etcd"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="two followers",instance="2",job="etcd",server_id="2"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="two followers",instance="2",job="etcd"}', values: '0x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="two followers",instance="2",job="etcd"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="two followers",instance="3",job="etcd",server_id="3"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="two followers",instance="3",job="etcd"}', values: '1x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="two followers",instance="3",job="etcd"}', values: '1x10'}
+      - {series: 'etcd_server_id{cluster="former leader",instance="1",job="etcd",server_id="1"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="former leader",instance="1",job="etcd"}', values: '1 0x9'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="former leader",instance="1",job="etcd"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="former leader",instance="1",job="again",server_id="1"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="former leader",instance="1",job="again"}', values: '1 0x9'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="former leader",instance="1",job="again"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="former leader",instance="2",job="etcd",server_id="2"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="former leader",instance="2",job="etcd"}', values: '0 1x9'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="former leader",instance="2",job="etcd"}', values: '1 2x9'}
+      - {series: 'etcd_server_id{cluster="crashes",instance="1",job="etcd",server_id="1"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="crashes",instance="1",job="etcd"}', values: '1 0 1 0 1 0x5'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="crashes",instance="1",job="etcd"}', values: '2 1 2 1 2 1x5'}
+      - {series: 'etcd_server_id{cluster="crashes",instance="2",job="etcd",server_id="2"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="crashes",instance="2",job="etcd"}', values: '0 1 0 1 0 1x5'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="crashes",instance="2",job="etcd"}', values: '1 2 1 2 1 2x5'}
+      - {series: 'etcd_server_id{cluster="crashes",instance="3",job="etcd",server_id="3"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="crashes",instance="3",job="etcd"}', values: '0x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="crashes",instance="3",job="etcd"}', values: '1+1x4 6x5'}
+      - {series: 'etcd_server_id{cluster="elections",instance="1",job="etcd",server_id="1"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="elections",instance="1",job="etcd"}', values: '1x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="elections",instance="1",job="etcd"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="elections",instance="2",job="etcd",server_id="2"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="elections",instance="2",job="etcd"}', values: '0x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="elections",instance="2",job="etcd"}', values: '1+1x10'}
+      - {series: 'etcd_server_id{cluster="elections",instance="3",job="etcd",server_id="3"}', values: '1x10'}
+      - {series: 'etcd_server_is_leader{cluster="elections",instance="3",job="etcd"}', values: '0x10'}
+      - {series: 'etcd_server_leader_changes_seen_total{cluster="elections",instance="3",job="etcd"}', values: '1x10'}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: max by (cluster) (etcd_server:leader_changes:count1h)
+        exp_samples:
+          - {value: 0, labels: '{cluster="two followers"}'}
+          - {value: 1, labels: '{cluster="former leader"}'}
+          - {value: 5, labels: '{cluster="crashes"}'}
+          - {value: 10, labels: '{cluster="elections"}'}

@@ -14,7 +14,8 @@ func native() *dashboard {
 	d.chooseFound("instance", "Instance", nativeInstances())
 	d.marks(annotation{
 		Name: "Leader changes", IconColor: "purple", TagKeys: "cluster", TitleFormat: "New leader", TextFormat: "{{cluster}}",
-		Expr: most("max", perCluster, orJob("increase("+instances.of("etcd_server_leader_changes_seen_total")+"[$__rate_interval])")) + " > 0",
+		Expr: most("max", perCluster, orJob("increase("+instances.of("etcd_server_leader_changes_seen_total")+"[$__rate_interval])"+
+			" and"+sameTarget+instances.of("etcd_server_is_leader")+" == 1")) + " > 0",
 	}, annotation{
 		Name: "Defragmentations", IconColor: "orange", TagKeys: "instance", TitleFormat: "Defragmentation", TextFormat: "{{instance}}",
 		Expr: once(instances.gauge(perInstance, "etcd_disk_defrag_inflight")) + " > 0",
@@ -71,8 +72,15 @@ func nativeState() string {
 var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
 	3, "leader", "blue", 4, "learner, no leader", "orange", 5, "learner", "purple")
 
+// nativeElections counts the leader changes of the last hour. A member also counts when it finds the same
+// leader again, so a count must be reached by two members, and by one that has led, as in the rules.
+func nativeElections() string {
+	seen := instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total")
+	byLeaders := seen + " and" + sameTarget + "max_over_time(" + instances.of("etcd_server_is_leader") + "[1h]) == 1"
+	return most("min", perCluster, "topk by ("+perCluster+") (2, "+orJob(once(seen))+")\nor\n"+most("max", perCluster, orJob(byLeaders)))
+}
+
 func nativeVitals() []*panel {
-	elections := instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total")
 	led := instances.gauge(perInstance, "etcd_server_has_leader")
 	leaders := most("max", "cluster, instance", orJob(once(instances.gauge(perInstance, "etcd_server_is_leader"))))
 
@@ -89,8 +97,8 @@ func nativeVitals() []*panel {
 		leaderTile("The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
 			"instance", leaders+" == 1", saying("instance", noLeader, most("max", perCluster, orJob(led))+" == 0")).
 			runbooks("EtcdServerMultipleLeaders").size(4, 4),
-		stat("Elections, 1h", "Leader changes in the last hour. Members may count differently; this is the highest count. The limit of the alert depends on the number of members.",
-			now("{{cluster}}", most("max", perCluster, orJob(elections)))).decimals(0).colors("blue").
+		stat("Elections, 1h", "Leader changes in the last hour, as counted by at least two members and by one that has led. The limit of the alert depends on the number of members.",
+			now("{{cluster}}", nativeElections())).decimals(0).colors("blue").
 			runbooks("EtcdServerLeaderFlapping").size(4, 4),
 		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports an alarm once it is raised, and not after a restart. A successful put, or etcd-monitor, shows that there is none. Otherwise it is unknown.",
 			now("{{cluster}} {{alarm}}", nativeAlarms())).
@@ -167,7 +175,7 @@ func nativeRaft() []*panel {
 		graph("Committed, not yet applied", "Backlog of entries. At 5000, the member rejects proposals. Dashed line: 1000.",
 			memberLines("{{instance}}", unapplied())).
 			unit("short").fixedLimits(1000).runbooks("EtcdServerApplyLag"),
-		graph("Elections in the last hour", "Leader changes, as counted by each member.",
+		graph("Elections in the last hour", "Leader changes, as counted by each member. One that counts more than the others keeps losing contact with the leader.",
 			memberLines("{{instance}}", instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total"))).
 			unit("short").decimals(1).runbooks("EtcdServerLeaderFlapping"),
 		graph("Slow applies and reads", "Per second: applies that took over 100 ms, and linearizable reads that waited for the leader.",

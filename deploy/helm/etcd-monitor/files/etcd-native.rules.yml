@@ -207,14 +207,35 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_server:leader_changes:count1h
+      - record: etcd_server:leaders_seen:count1h
         expr: |-
-          max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+          max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+            topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
+            * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
+              
             last_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - min_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
             or label_replace(
               changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - 2 * resets(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
             , "across", "restarts", "", "")
+
+            )
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:leader_changes:count1h
+        expr: |-
+          max by («cluster:», job, via«keep:, LABEL») (
+            min by («cluster:», job, via«keep:, LABEL») (
+              topk by («cluster:», job, via«keep:, LABEL») (2, etcd_server:leaders_seen:count1h)
+              or max by («cluster:», job, via«keep:, LABEL») (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by («cluster:», job, via«keep:, LABEL») (max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+                topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
+                * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
+                  resets(etcd_server_is_leader«selector:{SELECTOR}»[1h])
+                )
+              , "was", "", "job"), "job", "", "«cluster:»", ".+")))
+            , "across", "restarts", "", "")
+          )
       - alert: EtcdServerLeaderFlapping
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
@@ -229,7 +250,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            A member of {{ $labels.«cluster:» }} saw {{ $value | humanize }} leader changes within an hour. Each change stops writes for seconds.
+            The leader of {{ $labels.«cluster:» }} changed {{ $value | humanize }} times within an hour. Each change stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -883,32 +904,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_server:keys_fell
-        expr: |-
-          max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
-            min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}» >= «limit:keys_fall_min=100»
-            and (min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»)
-            / min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) >= «limit:keys_fall_ratio=0.1»
-            and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_leader«selector:{SELECTOR}» == 1
-            and on («cluster:», job, instance«keep:, LABEL») process_start_time_seconds«selector:{SELECTOR}» == last_over_time(process_start_time_seconds«selector:{SELECTOR}»[5m] offset 5m)
-            and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-      - alert: EtcdServerKeysFell
-        expr: |-
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            max_over_time(etcd_server:keys_fell[55m])
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
-        annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply.'
-          description: >-
-            {{ $labels.«cluster:» }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
-          resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
-          command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
       - alert: EtcdServerLeaseExplosion
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
@@ -1039,6 +1034,53 @@ groups:
           max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
             (etcd_network_active_peers«selector:{SELECTOR}» == 1) * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (etcd_server_proposals_applied_total«selector:{SELECTOR}»)
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "server_id", "$1", "Remote", "(.*)"))
+      - record: etcd_server:keys
+        expr: |-
+          max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+            etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»
+            and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_leader«selector:{SELECTOR}» == 1
+            and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:keys_fell
+        expr: |-
+          max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+            (
+              (
+                min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»
+                and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_leader«selector:{SELECTOR}» == 1
+                and on («cluster:», job, instance«keep:, LABEL») process_start_time_seconds«selector:{SELECTOR}» == last_over_time(process_start_time_seconds«selector:{SELECTOR}»[5m] offset 5m)
+                and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+              )
+              or (
+                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                and on («cluster:», job, via«keep:, LABEL») (
+                  etcd_server:leader
+                  unless on («cluster:», job, via, server_id«keep:, LABEL») last_over_time(etcd_server:leader[12h] offset 5m)
+                  unless on («cluster:», job, via, server_id«keep:, LABEL») last_over_time(etcd_server:revision[12h] offset 5m)
+                )
+              )
+            ) >= «limit:keys_fall_min=100»
+            and (
+              (min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}») / min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m)
+              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+            ) >= «limit:keys_fall_ratio=0.1»
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - alert: EtcdServerKeysFell
+        expr: |-
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            max_over_time(etcd_server:keys_fell[55m])
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply.'
+          description: >-
+            {{ $labels.«cluster:» }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - record: etcd_server:revision_fell
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (
