@@ -18,9 +18,10 @@ func (l trustedList) dropped() int {
 	return l.DroppedVoters + l.DroppedLearners
 }
 
-// lacks reports that the ID certainly does not belong to a member any more.
+// lacks reports that the ID does not belong to a member. An unconfirmed list counts too: without a
+// quorum there is no other, and a removed member would be reported as down.
 func (l trustedList) lacks(id ID) bool {
-	return l.confirmed && l.dropped() == 0 && !l.Contains(id)
+	return l.ok && l.dropped() == 0 && !l.Contains(id)
 }
 
 // chooseList prefers the list of a confirmed member, then that of the member with the

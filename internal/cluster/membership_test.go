@@ -106,13 +106,13 @@ var membership = []row{
 		a4 up -, confirmed 0, partition -, unstarted, not configured
 		http://m3:2379 refused`,
 	},
-	{"a stale list does not prove that a member was removed", started(m1, m2).round(
+	{"a member that a stale list lacks may have been removed, so it is not reported as down", started(m1, m2).round(
 		up(m1).leaderless(2), up(m2).leaderless(2), killed(m3)).remembers(three), `
 		quorum 0, claims 0, split brain 0 0
 		voters 2, up 2, confirmed 0, quorum size 2, tolerance -2, stale
 		m1 up 1, confirmed 0, partition 1, sees no leader
 		m2 up 1, confirmed 0, partition 1, sees no leader
-		m3 up 0, confirmed 0, partition -, not listed, refused`},
+		http://m3:2379 refused`},
 	{"a truncated list", round{three.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2)).Observation}.
 		dropping(2, 1, 1), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0, truncated

@@ -59,7 +59,8 @@ type monitor struct {
 	finder      backup.Finder // only monitorBackups uses it
 	objectStore objectStore   // only monitorBackups uses it
 
-	askedKubernetes time.Time // only digest uses it
+	askedKubernetes time.Time   // only digest uses it
+	kubernetesDue   atomic.Bool // the cluster may have other data since then
 
 	refilled bool // the history of earlier processes was loaded; only run uses it
 
@@ -234,7 +235,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	recent := now.Add(-2 * schedule.MetricsInterval) // for values that are read every interval
 	view := View{
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
-		Digests: m.digests(recent, labels), Kubernetes: kubernetes, Hash: hash,
+		Digests: m.digests(recent, labels), Kubernetes: kubernetes, Hash: hash.among(labels),
 		Rounds: m.observer.Rounds(), RPCs: m.observer.Dialer().Calls(),
 		Thresholds: cfg.Thresholds.Effective(v.Voters.Get()),
 		Labels:     cfg.Labels, Discovery: m.discovery.report(), Backups: backups,

@@ -15,6 +15,7 @@ const kubernetesRefresh = 5 * time.Minute
 // one holds.
 func (m *monitor) askKubernetes(ctx context.Context) {
 	m.askedKubernetes = time.Now()
+	m.kubernetesDue.Store(false)
 	is := m.observer.Kubernetes(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,7 +8,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
@@ -122,7 +121,8 @@ func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Durat
 		m.readings.record(d.Member, d.Digest, own)
 	}
 	m.countKeys()
-	if len(digests) > 0 && time.Since(m.askedKubernetes) >= kubernetesRefresh {
+	due := m.kubernetesDue.Load() || time.Since(m.askedKubernetes) >= kubernetesRefresh
+	if len(digests) > 0 && due {
 		m.askKubernetes(ctx)
 	}
 	m.readings.retain(m.labels.all())
@@ -140,12 +140,10 @@ func (m *monitor) point(ctx context.Context, interval time.Duration) {
 	if p, ok := m.store.Point(disks); ok && m.opts.Keeper != nil {
 		m.opts.Keeper.Point(m.name, m.labels.all(), interval, p)
 	}
-	m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
-	m.observer.RefreshCertificates()
-	m.observer.RefreshAdvertised()
-	m.observer.RecheckLogin()
+
 	latest, _ := m.store.Latest()
-	m.view(latest) // notices since when there are problems
+	view := m.view(latest) // notices since when there are problems
+	m.recheck(ctx, &view)
 }
 
 // tick makes the scheduled rounds and takes the points, the first of each after turn.

@@ -68,6 +68,7 @@ func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failu
 	if problem != "" {
 		return nil, &cluster.Failure{Reason: cluster.ReasonInvalid, Text: problem, After: time.Since(start)}
 	}
+	c.login.setLearner(st.IsLearner)
 	return &st, nil
 }
 

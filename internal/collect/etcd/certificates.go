@@ -42,12 +42,17 @@ type certificates struct {
 	unseen map[string]cluster.Failure
 	files  []cluster.Certificate
 	read   time.Time // when files were last read and the handshakes last repeated
+
+	expired time.Time // when ExpireCertificates was last called
+	allUp   bool      // no member was down at that time
+	queued  bool      // handshakes are waiting for the limiter
 }
 
 // presented are the certificates from the last handshake with an endpoint.
 type presented struct {
-	at    time.Time
-	chain []cluster.Certificate
+	at     time.Time
+	chain  []cluster.Certificate
+	missed bool // a later handshake has shown none
 }
 
 // fresh reports whether a peer's certificates need no check yet.
@@ -75,8 +80,24 @@ func (t *trust) record(endpoint, kind, host string, chain []*x509.Certificate) {
 	if c.byEndpoint == nil {
 		c.byEndpoint = map[string]presented{}
 	}
-	c.byEndpoint[endpoint] = presented{time.Now(), certs}
+	c.byEndpoint[endpoint] = presented{at: time.Now(), chain: certs}
 	delete(c.unseen, endpoint)
+}
+
+// recordMiss records that a handshake which began at that time has failed. After the second failure
+// the endpoint's certificates are dropped, unless a member is down: it will return with them, so an
+// alert on their expiry must not resolve.
+func (c *certificates) recordMiss(endpoint string, began time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch last, seen := c.byEndpoint[endpoint]; {
+	case !seen, !last.at.Before(began): // A handshake may fail after it has shown the certificates.
+	case last.missed && c.allUp:
+		delete(c.byEndpoint, endpoint)
+	default:
+		last.missed = true
+		c.byEndpoint[endpoint] = last
+	}
 }
 
 // recordFailure records why a handshake with a peer URL failed, unless its certificate is known anyway.
@@ -126,6 +147,16 @@ func (d *Dialer) Certificates() []cluster.Certificate {
 	})
 }
 
+// ExpireCertificates makes the next RefreshCertificates read all certificates again. allUp says
+// that no member is down.
+func (d *Dialer) ExpireCertificates(allUp bool) {
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	defer certs.mu.Unlock()
+	certs.read, certs.expired = time.Time{}, time.Now()
+	certs.allUp = allUp
+}
+
 // RefreshCertificates reads the configured files again and repeats the TLS
 // handshake with these addresses, at most once every certificateRefresh. It
 // returns without waiting for the handshakes. Certificates of other endpoints are
@@ -133,9 +164,9 @@ func (d *Dialer) Certificates() []cluster.Certificate {
 func (d *Dialer) RefreshCertificates(addresses []Address) {
 	certs := &d.trust.certificates
 	certs.mu.Lock()
-	due := time.Since(certs.read) > certificateRefresh
+	due := time.Since(certs.read) > certificateRefresh && !certs.queued
 	if due {
-		certs.read = time.Now()
+		certs.read, certs.queued = time.Now(), true
 	}
 	certs.mu.Unlock()
 	if !due {
@@ -154,7 +185,9 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	maps.DeleteFunc(certs.unseen, func(url string, _ cluster.Failure) bool { return gone(url) })
 
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
-		return !Secure(a.URL) || a.Peer && certs.byEndpoint[a.URL].fresh(time.Now())
+		last := certs.byEndpoint[a.URL]
+		current := last.at.After(certs.expired) && last.fresh(time.Now())
+		return !Secure(a.URL) || a.Peer && current
 	})
 	d.background.Go(func() {
 		for _, a := range addresses {
@@ -162,11 +195,16 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 				d.background.Go(func() { d.fetchCertificates(a) })
 			}
 		}
+
+		certs.mu.Lock()
+		defer certs.mu.Unlock()
+		certs.queued = false
 	})
 }
 
 // fetchCertificates opens a connection just for its handshake.
 func (d *Dialer) fetchCertificates(a Address) {
+	began := time.Now()
 	ctx, cancel := context.WithTimeout(d.ctx, d.opts.Cluster.DialTimeout)
 	defer cancel()
 	cfg := d.trust.clientConfig(a.URL)
@@ -183,6 +221,7 @@ func (d *Dialer) fetchCertificates(a Address) {
 	}
 
 	d.log.Debug("handshake", "endpoint", a.URL, "err", err)
+	d.trust.certificates.recordMiss(a.URL, began)
 	if a.Peer { // the other addresses get requests too, whose failures are reported
 		d.trust.certificates.recordFailure(a.URL, &cluster.Failure{Reason: ConnectionReason(err), Text: shorten(err.Error())})
 	}

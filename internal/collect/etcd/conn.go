@@ -77,6 +77,14 @@ func (c *Conn) Txn(ctx context.Context) clientv3.Txn {
 // Connected reports whether the connection is up.
 func (c *Conn) Connected() bool { return c.channel.connected() != nil }
 
+// ConnectedSince returns when the connection was opened; zero if it is not up.
+func (c *Conn) ConnectedSince() time.Time {
+	if l := c.channel.connected(); l != nil {
+		return l.began
+	}
+	return time.Time{}
+}
+
 // AwaitBreak returns when the connection is not up, or when ctx ends.
 func (c *Conn) AwaitBreak(ctx context.Context) {
 	if l := c.channel.connected(); l != nil {

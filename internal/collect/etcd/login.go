@@ -52,6 +52,16 @@ func (l *login) isLearner() bool {
 	return l.learner
 }
 
+// setLearner records the member's role, which changes when it is promoted. l may be nil.
+func (l *login) setLearner(learner bool) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.learner = learner
+}
+
 // current returns the token. It is empty if there is none, or if l is nil.
 func (l *login) current() string {
 	if l == nil {

@@ -7,7 +7,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// loginRecheck is how often a connection with a token checks that etcd still wants one.
+// loginRecheck is how often a connection that needed a login checks that etcd still wants one.
 const loginRecheck = 5 * time.Minute
 
 // unused reports whether a login is configured, and etcd has not asked for it. It is meant for
@@ -30,7 +30,8 @@ func (c *Conn) LoginCheckDue() bool {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.token == "" || time.Since(l.tried) < loginRecheck || time.Since(l.checked) < loginRecheck {
+	used := l.token != "" || l.err != nil
+	if !used || time.Since(l.tried) < loginRecheck || time.Since(l.checked) < loginRecheck {
 		return false
 	}
 	l.checked = time.Now()

@@ -12,17 +12,32 @@ import (
 // happen again later: the member behind a metrics URL may be replaced, so once it has left the
 // member list, the metrics themselves decide. The caller holds mu.
 func (r *Reader) unidentified(s *source) bool {
-	return s.anonymous && (s.member == 0 || len(r.members) > 0 && !slices.Contains(r.members, s.member))
+	removed := len(r.members) > 0 && !slices.Contains(r.members, s.member)
+	return s.anonymous && (s.member == 0 || s.expired || removed)
+}
+
+// Expire makes the Reader find out again what a restart of members may change: their quotas, and
+// where each serves its metrics.
+func (r *Reader) Expire() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id, q := range r.quotas {
+		r.quotas[id] = quota{bytes: q.bytes}
+	}
+	for _, s := range r.sources {
+		s.expired, s.separateConn = true, false
+	}
 }
 
 // accept stores the identity of the member and its quota. It returns an error if the metrics belong
 // to a different member than expected, because of a load balancer or a configuration error. The
 // caller holds mu.
 func (r *Reader) accept(s *source, e exposition, at time.Time) error {
-	if e.member != 0 && r.unidentified(s) {
+	if e.member != 0 && e.member != s.member && r.unidentified(s) {
 		s.member = e.member
 		r.opts.Logger.Info("found the metrics of a member", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", e.member)
 	}
+	s.expired = false
 	if e.member != 0 && e.member != s.member {
 		return errOtherMember
 	}

@@ -43,6 +43,7 @@ type source struct {
 
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
+	expired      bool       // another member may be behind the URL now
 	control      etcd.Control
 	conn         *etcd.Conn        // see Target
 	separateConn bool              // the metrics are not served over conn

@@ -31,20 +31,14 @@ func (c *Observer) Advertised() []Advertised {
 }
 
 // RefreshAdvertised checks the advertised URLs in the background, and returns at once. It does
-// so every advertisedRefresh, and if a member is back that was down at the last check. A cluster
+// so every advertisedRefresh, and when Recheck asks for it. A cluster
 // with a wrong URL works until a client follows it.
 func (c *Observer) RefreshAdvertised() {
-	connected := 0
-	for _, e := range c.current() {
-		if e.Connected() {
-			connected++
-		}
-	}
 	c.mu.Lock()
-	list := c.list
-	due := c.opts.Cluster.DiscoverMembers && list != nil && (time.Since(c.advertisedAt) > advertisedRefresh || connected > c.advertisedWith)
+	list, now := c.list, time.Now()
+	due := c.opts.Cluster.DiscoverMembers && list != nil && now.Sub(c.advertisedAt) > advertisedRefresh
 	if due {
-		c.advertisedAt, c.advertisedWith = time.Now(), connected
+		c.advertisedAt = now
 	}
 	c.mu.Unlock()
 	if !due {
@@ -54,7 +48,9 @@ func (c *Observer) RefreshAdvertised() {
 		found := c.tryAdvertised(c.ctx, list)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.advertised = found
+		if !c.advertisedAt.After(now) { // A later check may have ended first.
+			c.advertised = found
+		}
 	})
 }
 

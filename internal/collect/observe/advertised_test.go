@@ -3,6 +3,7 @@ package observe
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -46,7 +47,7 @@ func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
 		f.Server(1).Kill()
 		reachable := func(want int) func() bool {
 			return func() bool {
-				judge(t, c)
+				c.Recheck(new(judge(t, c)), time.Hour)
 				c.RefreshAdvertised()
 				return len(slices.DeleteFunc(slices.Clone(c.Advertised()), func(a Advertised) bool { return !a.Reachable })) == want
 			}

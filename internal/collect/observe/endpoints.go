@@ -2,6 +2,7 @@ package observe
 
 import (
 	"errors"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -134,7 +135,7 @@ func (c *Observer) learn(r *round, v cluster.Verdict) {
 		c.rivals = v.ClusterIDs
 	}
 
-	m := v.Membership()
+	m, before := v.Membership(), c.list
 	newer := m.Confirmed && !r.start.Before(c.listed) // rounds may end out of order
 	if newer {
 		c.list, c.listed = m.List, r.start
@@ -157,6 +158,7 @@ func (c *Observer) learn(r *round, v cluster.Verdict) {
 
 	if newer {
 		c.forget(m)
+		r.forgetIdentities(&v, before)
 	}
 	c.searchMembers()
 }
@@ -202,4 +204,53 @@ func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.Liste
 	default:
 		e.last = id // the previous member was replaced
 	}
+}
+
+// forgetIdentities forgets which member is behind a configured endpoint if the verdict, whose member
+// list is confirmed, contradicts it. before is the previous list. The caller holds r.mu.
+func (r *round) forgetIdentities(v *cluster.Verdict, before []cluster.ListedMember) {
+	configured := slices.DeleteFunc(slices.Clone(r.asked), func(q *question) bool { return q.e.Advertised })
+	ofMain := 0
+	for _, q := range configured {
+		if q.answer.Identity().Cluster == v.MainCluster {
+			ofMain++
+		}
+	}
+	relisted := before != nil && !reflect.DeepEqual(before, v.List)
+
+	for _, q := range configured {
+		e := q.e
+		reassigned := relisted && advertiser(before, e.URL) != advertiser(v.List, e.URL)
+
+		e.mu.Lock()
+		var outdated bool
+		switch failure := q.answer.StatusFailure; {
+		case e.balanced: // Members that swap their addresses look like a load balancer.
+			outdated = reassigned
+		case e.last.Member == 0, q.answer.Identity().Member != 0:
+		case e.last.Cluster == v.MainCluster:
+			removed := v.Member(e.last.Member) == nil
+			outdated = removed || reassigned
+		default:
+			// The other side of a split brain may still run if it is only silent. If it has half of
+			// the endpoints, it may be the cluster that was meant.
+			stopped := failure != nil && failure.Reason == cluster.ReasonRefused && 2*ofMain > len(configured)
+			outdated = stopped || !slices.Contains(v.ClusterIDs, e.last.Cluster)
+		}
+		if outdated {
+			e.last = cluster.Identity{}
+			e.balanced, e.balancerChecked = false, false
+		}
+		e.mu.Unlock()
+	}
+}
+
+// advertiser returns the member that advertises a URL; 0 unless there is exactly one.
+func advertiser(list []cluster.ListedMember, url string) cluster.ID {
+	advertises := func(m cluster.ListedMember) bool { return m.Advertises(url) }
+	i := slices.IndexFunc(list, advertises)
+	if i < 0 || slices.ContainsFunc(list[i+1:], advertises) {
+		return 0
+	}
+	return list[i].ID
 }

@@ -88,9 +88,9 @@ type Observer struct {
 	mark      cluster.RevisionMark
 	closed    bool
 
-	advertised     []Advertised
-	advertisedAt   time.Time
-	advertisedWith int // connections that were up at advertisedAt
+	advertised   []Advertised
+	advertisedAt time.Time
+	checked      situation // in which Recheck last started over
 }
 
 // New returns an Observer, which connects in the background. A cluster that

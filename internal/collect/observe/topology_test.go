@@ -277,7 +277,7 @@ func TestMovedWhileWatched(t *testing.T) {
 			}
 		}
 		m2.Kill()
-		expect{"up m2": false, "voters_up": 2, "tolerance": 0, "configured m2": true}.check(t, "killed", judge(t, c))
+		expect{"up m2": false, "voters_up": 2, "tolerance": 0, "configured m2": false}.check(t, "killed", judge(t, c))
 		f.Server(2).Restart() // at its old address
 		advertiseFake(f, nil)
 		eventuallyHealthy(t, c)
