@@ -185,6 +185,8 @@ func wantSilentChecks(t *testing.T, c *Observer, m *etcdtest.Member) {
 	}
 
 	etcdtest.Eventually(t, startsWithin, "checks leave the log as it is", func() bool {
+		judge(t, c) // An idle connection would be closed.
+
 		before := log()
 		for range 20 {
 			c.CheckNewConnections(t.Context())
