@@ -13,11 +13,11 @@ var (
 	dbQuota = gauge("etcd_monitor_member_db_quota_bytes",
 		"Database size at which etcd rejects writes; +Inf for no limit. source: status (etcd 3.6.6 and later), metrics (the member's own) or config.", "cluster", "member", "source")
 	dbGrowth = gauge("etcd_monitor_member_db_growth_bytes_per_second",
-		"How fast the database file grows: the median slope of the recorded history since the last defragmentation. Absent with less than a minute of history.", "cluster", "member")
+		"How fast the database file has grown in the last two minutes, or on average if it grows in regular steps. Absent for a minute after the exporter starts or the member is defragmented.", "cluster", "member")
 	dbInUseGrowth = gauge("etcd_monitor_member_db_in_use_growth_bytes_per_second",
-		"How fast the part of the database in use grows, calculated in the same way.", "cluster", "member")
+		"How fast the part of the database in use grows, calculated in the same way. With regular compactions, it is the growth from one to the next.", "cluster", "member")
 	dbToQuota = gauge("etcd_monitor_member_db_seconds_to_quota",
-		"Time until the database reaches its quota at the current growth rate; +Inf if it is not growing, 0 if it has reached the quota.", "cluster", "member")
+		"Time until the database file reaches its quota at the current growth rate; +Inf if it is not growing, 0 if it has reached the quota.", "cluster", "member")
 )
 
 var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbToQuota}

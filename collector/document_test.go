@@ -124,7 +124,7 @@ func labelTables() []labelTable {
 			{"leaders", "Linearizable reads confirmed two leaders of one cluster, twice in a row. This happens after --force-new-cluster on one side, or with a copied data directory."},
 		}},
 		{"op: kinds of probe", "meaning", "op", []*family{probeDuration, probeErrors, probeLatency}, [][2]string{
-			{"read_linearizable", "A read of one key, confirmed by a quorum. The read that confirms the quorum in each scrape counts as one."},
+			{"read_linearizable", "A read of one key, confirmed by a quorum. For a member that is not probed, the read in each scrape counts as one."},
 			{"read_serializable", "A read of one key that the member serves alone, which shows its own speed."},
 			{"write", "A write of one small key. Only with --probe.write."},
 		}},

@@ -23,7 +23,7 @@ var (
 	memberDowngrade = gauge("etcd_monitor_member_downgrade_enabled",
 		"Whether the member reports that a downgrade is in progress. etcd 3.6 and later.", "cluster", "member")
 	memberRTT = gauge("etcd_monitor_member_rtt_seconds",
-		"How long the member took to respond to a Status request.", "cluster", "member")
+		"How long the member took to respond to a Status request, or how long we waited if that timed out.", "cluster", "member")
 	memberInfo = gauge("etcd_monitor_member_info",
 		"Always 1. IDs are hexadecimal, as etcdctl prints them; versions are empty while the member does not respond.", "cluster", "member", "member_id", "cluster_id", "version", "storage_version")
 	memberUnreachable = gauge("etcd_monitor_member_unreachable",
@@ -82,8 +82,10 @@ func collectMember(s *sink, m *cluster.Member) {
 	var version, storage string
 	if st := m.Status; st != nil {
 		flag(s, memberDowngrade, st.DowngradeEnabled, m.Label)
-		s.add(memberRTT, st.Took.Seconds(), m.Label)
 		version, storage = st.Version, st.StorageVersion
+	}
+	if took, known := m.RoundTrip().Get(); known {
+		s.add(memberRTT, took.Seconds(), m.Label)
 	}
 	s.add(memberInfo, 1, m.Label, m.ID.String(), m.ClusterID.String(), version, storage)
 	for _, p := range m.Permissions {

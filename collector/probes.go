@@ -15,23 +15,26 @@ import (
 
 var (
 	probeDuration = histogram("etcd_monitor_probe_duration_seconds",
-		"Latency of probes through the member, as a classic and a native histogram. op: read_linearizable (confirmed by a quorum), read_serializable (served by the member alone), write.", "cluster", "member", "op")
+		"Latency of answered probes through the member, counted from when they were due, as a classic and a native histogram. op: read_linearizable (confirmed by a quorum), read_serializable (served by the member alone), write.", "cluster", "member", "op")
+	// PromQL can add the counter of timeouts to classic buckets, but not to a native histogram.
+	probeWait = histogram("etcd_monitor_probe_wait_seconds",
+		"Latency of probes that were answered or timed out, as a native histogram without classic buckets.", "cluster", "member", "op")
 	// The count of the histogram once more: where only native histograms are stored, it takes
 	// a function to get it that VictoriaMetrics does not have, and vmalert rejects all rules
 	// of a file with one.
 	probesAnswered = counter("etcd_monitor_probes_answered_total",
-		"Probes that succeeded: as many as are in the latency histogram.", "cluster", "member", "op")
+		"Probes that succeeded: the count of etcd_monitor_probe_duration_seconds.", "cluster", "member", "op")
 	probeErrors = counter("etcd_monitor_probe_errors_total",
-		"Failed probes, by reason. Probes that were due while an earlier one was timing out count as timeout. Failed probes are not in the latency histogram.", "cluster", "member", "op", "reason")
+		"Failed probes, by reason. They are not in etcd_monitor_probe_duration_seconds, so add the timeouts to its last bucket for a percentile.", "cluster", "member", "op", "reason")
 	probeLatency = &family{
 		name:   "etcd_monitor_probe_latency_seconds",
-		help:   "Latency of the last 1000 probes, at most 10 minutes old. A quantile appears once there are enough samples: 0.5 needs 10, 0.95 needs 20, 0.99 needs 100. Meant for graphs; the rules use the histogram.",
+		help:   "Latency of the last 1000 probes, at most 10 minutes old. A probe that timed out counts with the time that it waited. A quantile appears once there are enough samples: 0.5 needs 10, 0.95 needs 20, 0.99 needs 100. Meant for graphs; the rules use the histogram.",
 		kind:   dto.MetricType_SUMMARY,
 		labels: []string{"cluster", "member", "op"},
 	}
 )
 
-var probeFamilies = []*family{probeDuration, probesAnswered, probeErrors, probeLatency}
+var probeFamilies = []*family{probeDuration, probeWait, probesAnswered, probeErrors, probeLatency}
 
 func collectProbes(s *sink, view *fleet.View) {
 	for _, l := range view.Latency {
@@ -53,8 +56,8 @@ type probeKey struct{ member, op string }
 
 // probeStats holds the results of the probes of one kind.
 type probeStats struct {
-	latency prometheus.Histogram // nil before the first response
-	errors  map[cluster.Reason]uint64
+	latency, wait prometheus.Histogram // nil before the first response or timeout
+	errors        map[cluster.Reason]uint64
 }
 
 // NewProbes returns Probes without samples.
@@ -79,21 +82,36 @@ func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
 	return t
 }
 
-// Observe records the latency of one probe.
-func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	t := p.probeStats(clusterName, member, op)
-	if t == nil {
-		return
-	}
+// observeWait records a probe that was answered or timed out.
+func (t *probeStats) observeWait(waited time.Duration) {
 	if t.latency == nil {
-		t.latency = newLatencyHistogram()
+		t.latency = newLatencyHistogram(probeDuration, probeBuckets)
+		t.wait = newLatencyHistogram(probeWait, nil)
 		// Start the most likely error at 0: rate() does not see an increase
 		// from a missing series.
 		t.errors[cluster.ReasonTimeout] += 0
 	}
-	t.latency.Observe(took.Seconds())
+	t.wait.Observe(waited.Seconds())
+}
+
+// Observe records the latency of a probe that was answered.
+func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if t := p.probeStats(clusterName, member, op); t != nil {
+		t.observeWait(took)
+		t.latency.Observe(took.Seconds())
+	}
+}
+
+// TimeOut counts a probe that timed out, and records how long it waited.
+func (p *Probes) TimeOut(clusterName, member, op string, waited time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if t := p.probeStats(clusterName, member, op); t != nil {
+		t.observeWait(waited)
+		t.errors[cluster.ReasonTimeout]++
+	}
 }
 
 // Fail counts a failed probe.
@@ -135,5 +153,9 @@ func (p *Probes) collect(s *sink, clusterName string) {
 		_ = t.latency.Write(m) // A histogram never returns an error.
 		s.put(probeDuration, m, []string{k.member, k.op})
 		s.add(probesAnswered, float64(m.GetHistogram().GetSampleCount()), k.member, k.op)
+
+		wait := &dto.Metric{}
+		_ = t.wait.Write(wait)
+		s.put(probeWait, wait, []string{k.member, k.op})
 	}
 }

@@ -25,6 +25,8 @@ func TestProbes(t *testing.T) {
 		"answered prod m1 read_linearizable":       2,
 		"errors prod m1 read_linearizable timeout": 0, // starts at 0, so that rate() sees the first error
 		"errors prod m1 read_linearizable refused": 2,
+		"wait prod m1 read_linearizable":           2,
+		"wait prod m2 write":                       1,
 		"duration prod m2 write":                   1,
 		"answered prod m2 write":                   1,
 		"errors prod m2 write timeout":             0,
@@ -56,7 +58,14 @@ func TestProbes(t *testing.T) {
 	want["duration prod m1 read_linearizable"] = 1
 	want["answered prod m1 read_linearizable"] = 1
 	want["errors prod m1 read_linearizable timeout"] = 0
+	want["wait prod m1 read_linearizable"] = 1
 	compare("observed again")
+
+	// Released rules add the errors to the count of the durations, which must not include them.
+	p.TimeOut("prod", "m2", "write", 5*time.Second)
+	want["errors prod m2 write timeout"] = 1
+	want["wait prod m2 write"] = 2
+	compare("timed out")
 }
 
 // probesOf returns the numbers of latencies and errors, by kind and labels.
@@ -69,7 +78,7 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 	}
 	got := map[string]float64{}
 	for _, f := range s.gathered() {
-		kind := map[string]string{probeDuration.name: "duration", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
+		kind := map[string]string{probeDuration.name: "duration", probeWait.name: "wait", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
 		for _, m := range f.GetMetric() {
 			n := m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
 			got[strings.Join(append([]string{kind}, labelValues(m)...), " ")] = n

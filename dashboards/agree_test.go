@@ -13,14 +13,15 @@ import (
 var madeEnd = time.Date(2026, time.January, 1, 1, 0, 45, 0, time.UTC)
 
 // quotaCases have the phases of each series. EtcdDatabaseFillingUp fires exactly while filling has a value.
-var quotaCases = []struct{ name, estimate, filling, ratio, want string }{
-	{name: "pause-between-steps", estimate: "+Inf", filling: "3600", ratio: "0.5", want: "1 hour [orange]"},
-	{name: "slowed-down", estimate: "604800", filling: "129600", ratio: "0.5", want: "1 day [orange]"},
-	{name: "exporter-restarted", filling: "3600", ratio: "0.5", want: "1 hour [orange]"},
-	{name: "one-import", estimate: "600", ratio: "0.1", want: "growing, no alert [blue]"},
-	{name: "slow", estimate: "604800", ratio: "0.1", want: "1 week"},
-	{name: "repaired", estimate: "+Inf", filling: "60 _", ratio: "0.1", want: "not growing [blue]"},
-	{name: "reached", estimate: "0", ratio: "1", want: "FULL [red]"},
+var quotaCases = []struct{ name, estimate, filling, want string }{
+	{name: "pause-between-steps", estimate: "+Inf", filling: "3600", want: "1 hour [orange]"},
+	{name: "slowed-down", estimate: "604800", filling: "129600", want: "1 day [orange]"},
+	{name: "exporter-restarted", filling: "3600", want: "1 hour [orange]"},
+	{name: "one-import", estimate: "600", want: "10 minutes [orange]"},
+	{name: "sped-up", estimate: "300", filling: "3600", want: "5 minutes [orange]"},
+	{name: "slow", estimate: "604800", want: "1 week"},
+	{name: "repaired", estimate: "+Inf", filling: "60 _", want: "not growing [blue]"},
+	{name: "reached", estimate: "0", want: "FULL [red]"},
 	{name: "no-rules", estimate: "3600", want: "1 hour [orange]"},
 }
 
@@ -59,7 +60,6 @@ func TestTilesAgreeWithAlerts(t *testing.T) {
 		add("etcd_monitor_cluster_up", "cluster="+c.name, "1")
 		add("etcd_monitor_member_db_seconds_to_quota", member, c.estimate)
 		add("etcd_monitor:db_filling_seconds", member, c.filling)
-		add("etcd_monitor:db_file_ratio", member, c.ratio)
 	}
 	for _, c := range alarmCases {
 		target := "job=etcd instance=a cluster=" + c.name

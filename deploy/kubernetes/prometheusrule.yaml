@@ -1078,8 +1078,14 @@ spec:
               etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
             )
 
+        # While the file is growing, the figure is the exporter's, as on the page and the dashboards.
         - alert: EtcdDatabaseFillingUp
-          expr: round(etcd_monitor:db_filling_seconds, 60)
+          expr: >-
+            round(
+              min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+              and on (cluster, member) etcd_monitor:db_filling_seconds
+              or max by (cluster, member) (etcd_monitor:db_filling_seconds)
+            , 60)
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
@@ -1302,12 +1308,17 @@ spec:
 
     - name: etcd-monitor-probes
       rules:
-        # From classic buckets, or from native histograms if Prometheus stores only
-        # those.
+        # Timeouts are added to the last classic bucket. If Prometheus stores only native
+        # histograms, that gives NaN, and there is one that includes them (not before 1.3.0).
         - record: etcd_monitor:probe_latency_seconds:p99
           expr: >-
-            histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+            histogram_quantile(0.99, sum by (cluster, member, op, le) (
+              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
+              or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
+            )) >= 0
+            or histogram_quantile(0.99, sum by (cluster, member, op) (
+              rate(etcd_monitor_probe_wait_seconds[5m]) or rate(etcd_monitor_probe_duration_seconds[5m])
+            ))
         - record: etcd_monitor:probes_answered:rate5m
           expr: >-
             sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
@@ -1391,6 +1402,7 @@ spec:
         # of ten samples means nothing, so this needs 30 samples in five minutes.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
         # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
+        # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
         - alert: EtcdProbeLatencyHigh
           expr: >-
             etcd_monitor:probe_latency_seconds:p99
@@ -1399,6 +1411,8 @@ spec:
             unless on (cluster, member, op) (
               etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
               and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+              or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
+              and etcd_monitor:probes_failed:rate5m > 0
             )
             unless on (cluster, member)
             max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1

@@ -13,74 +13,122 @@ type SizePoint struct {
 	InUse int64
 }
 
-// Growth is how fast a member's database grows, in bytes per second.
+// Growth is how fast a member's database is growing, in bytes per second.
 type Growth struct {
 	Size  float64
 	InUse float64
-	Over  time.Duration // how long it was observed
+	Over  time.Duration // the period from which Size was calculated
+	Burst bool          // the file grew in only a part of that period, and has not done so regularly
 }
 
 const (
-	growthMinPoints = 6
-	growthMinSpan   = time.Minute
-	growthMaxPoints = 100 // the number of pairs is quadratic
+	// GrowthMinSpan is the shortest observation from which a rate is published.
+	GrowthMinSpan = time.Minute
+	// growthWindow is the period that counts as the present.
+	growthWindow = 2 * time.Minute
+	// growthMinPoints is enough to tell a trend from one jump.
+	growthMinPoints = 3
+	// usualCycles is how many earlier steps or compactions show what is usual.
+	usualCycles = 4
 )
 
-// GrowthOf fits a robust slope (Theil-Sen: the median slope of all pairs) to the
-// points since the last defragmentation, oldest first. It is unknown for fewer
-// than 6 points or if they span less than a minute. A burst or a compaction barely
-// moves a median, but it would distort a least-squares fit or a line from the
-// first point to the last.
+// GrowthOf returns the current growth from the points since the last defragmentation, oldest first.
+//
+// That is the change in the last two minutes, so the past can neither hide a flood nor prolong it.
+// Two patterns repeat over a longer time, and are averaged for as long as they continue: growth in
+// steps, and the saw-tooth that compaction leaves in the space in use.
 func GrowthOf(points []SizePoint) Opt[Growth] {
-	for i := len(points) - 1; i > 0; i-- {
-		if points[i].Size < points[i-1].Size {
-			points = points[i:]
-			break
-		}
-	}
-	points = downsample(points)
-	if len(points) < growthMinPoints || points[len(points)-1].At.Sub(points[0].At) < growthMinSpan {
+	points = sinceDefragmentation(points)
+	if len(points) < growthMinPoints || !points[len(points)-1].At.After(points[0].At) {
 		return Opt[Growth]{}
 	}
-	return Known(Growth{
-		Size:  slope(points, func(p SizePoint) int64 { return p.Size }),
-		InUse: slope(points, func(p SizePoint) int64 { return p.InUse }),
-		Over:  points[len(points)-1].At.Sub(points[0].At),
-	})
+
+	file := curveOf(points, func(p SizePoint) int64 { return p.Size })
+	recent := file.recent()
+	g := Growth{Size: recent.rate(), Over: recent.length(), Burst: recent.isBurst()}
+	if rate, over, regular := file.rateOfSteps(); regular {
+		g = Growth{Size: rate, Over: over}
+	}
+
+	g.InUse = growthInUse(curveOf(points, func(p SizePoint) int64 { return p.InUse }))
+	return Known(g)
 }
 
-// downsample keeps at most growthMaxPoints points, evenly spaced, including the last.
-func downsample(points []SizePoint) []SizePoint {
-	n := len(points)
-	if n <= growthMaxPoints {
-		return points
-	}
-	kept := make([]SizePoint, growthMaxPoints)
-	for i := range kept {
-		kept[i] = points[i*(n-1)/(growthMaxPoints-1)]
-	}
-	return kept
-}
-
-func slope(points []SizePoint, value func(SizePoint) int64) float64 {
-	slopes := make([]float64, 0, len(points)*(len(points)-1)/2)
-	for i := range points {
-		for j := range i {
-			if dt := points[i].At.Sub(points[j].At).Seconds(); dt > 0 {
-				slopes = append(slopes, float64(value(points[i])-value(points[j]))/dt)
-			}
+func sinceDefragmentation(points []SizePoint) []SizePoint {
+	for i := len(points) - 1; i > 0; i-- {
+		if points[i].Size < points[i-1].Size {
+			return points[i:]
 		}
 	}
-	if len(slopes) == 0 {
-		return 0
-	}
-	slices.Sort(slopes)
-	m := len(slopes) / 2
-	if len(slopes)%2 == 1 {
-		return slopes[m]
-	}
-	return (slopes[m-1] + slopes[m]) / 2
+	return points
 }
+
+func growthInUse(c curve) float64 {
+	if rate, regular := c.rateOfSawTooth(); regular {
+		return rate
+	}
+	if rate, _, regular := c.rateOfSteps(); regular {
+		return rate
+	}
+	return c.recent().rate()
+}
+
+// rateOfSteps returns the usual rate of a size that grows with pauses: a page every few minutes, a
+// periodic import, or the peak before each compaction. The last two minutes would alternate between
+// nothing and too much.
+//
+// The pattern takes three steps. It ends when the next step is overdue, or while the current one is
+// much larger than the others or fills the whole window.
+func (c curve) rateOfSteps() (rate float64, over time.Duration, regular bool) {
+	steps := last(c.steps(), usualCycles+1)
+	if len(steps) < 3 {
+		return 0, 0, false
+	}
+
+	var rates, sizes []float64
+	var longestCycle time.Duration
+	for i, step := range steps[:len(steps)-1] {
+		cycle := steps[i+1].start() - step.start()
+		rates = append(rates, step.change()/cycle.Seconds())
+		sizes = append(sizes, step.change())
+		longestCycle = max(longestCycle, cycle)
+	}
+
+	newest := steps[len(steps)-1]
+	pause := c.end() - newest.end()
+	unusual := newest.length() >= growthWindow || newest.change() > 4*lowerMedian(sizes)
+	flooding := unusual && pause < growthWindow
+	overdue := pause > 2*longestCycle
+	return lowerMedian(rates), c.end() - steps[0].start(), !flooding && !overdue
+}
+
+// rateOfSawTooth returns the usual growth from one compaction to the next. The pattern takes three
+// compactions. It ends when the next one is overdue, or when the size rises much faster than before.
+func (c curve) rateOfSawTooth() (rate float64, regular bool) {
+	teeth := last(c.teeth(), usualCycles)
+	if len(teeth) < 2 {
+		return 0, false
+	}
+
+	var rates, climbs []float64
+	for _, tooth := range teeth {
+		rates = append(rates, tooth.rate())
+		climbs = append(climbs, tooth.height()/tooth.length().Seconds())
+	}
+
+	newest := teeth[len(teeth)-1]
+	flooding := c.recent().rate() > 2*lowerMedian(climbs)
+	overdue := c.end()-newest.end() > 2*newest.length()
+	return lowerMedian(rates), !flooding && !overdue
+}
+
+// lowerMedian returns the smaller of two middle values, so that one flood does not become the norm.
+func lowerMedian(values []float64) float64 {
+	slices.Sort(values)
+	return values[(len(values)-1)/2]
+}
+
+func last(curves []curve, n int) []curve { return curves[max(len(curves)-n, 0):] }
 
 // SecondsToQuota is how long a database of that size takes to reach its quota at
 // that growth rate: +Inf if it is not growing or has no quota, 0 if it has reached

@@ -104,6 +104,18 @@ func (m *Member) DBSize() Opt[int64] {
 	return m.Status.DBSize
 }
 
+// RoundTrip returns how long the member took to answer Status. A timeout counts with the time that we
+// waited, or the percentiles of the history would leave out every long stall.
+func (m *Member) RoundTrip() Opt[time.Duration] {
+	switch {
+	case m.Status != nil:
+		return Known(m.Status.Took)
+	case IsFalse(m.Up) && m.Failure != nil && m.Failure.Reason == ReasonTimeout:
+		return Known(m.Failure.After)
+	}
+	return Opt[time.Duration]{}
+}
+
 // Troubled reports whether the member is known not to do its part.
 func (m *Member) Troubled() bool {
 	return !m.Started || IsFalse(m.Up) || IsTrue(m.Partition) || IsFalse(m.Confirmed)

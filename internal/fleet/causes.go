@@ -22,6 +22,8 @@ const (
 	causeKept = 2 * readingWindow
 	// maxCauseProbes bounds the probes of one kind that are kept of a member. Every scrape adds one.
 	maxCauseProbes = 128
+	// keptAnswers is how many answered reads show whether a member is still slow.
+	keptAnswers = 60
 )
 
 // causes gathers the evidence from which package cause explains a slow cluster. It makes no requests.
@@ -39,6 +41,7 @@ type activity struct {
 
 	serializable, linearizable []probeResult // since base, oldest first
 	ownRanges                  float64       // all of them, since monitoring began
+	answers                    []float64     // how many seconds the last answered linearizable reads took, however old
 
 	measured cause.Member // only its load and probes
 }
@@ -81,7 +84,25 @@ func (c *causes) probed(id cluster.ID, op string, r probeResult) {
 		a.serializable, a.ownRanges = keep(a.serializable), a.ownRanges+1
 	case observe.OpReadLinearizable:
 		a.linearizable, a.ownRanges = keep(a.linearizable), a.ownRanges+1
+		if !r.timedOut {
+			a.answers = append(a.answers[max(len(a.answers)+1-keptAnswers, 0):], r.took.Seconds())
+		}
 	}
+}
+
+// lastReads summarizes the last linearizable reads that each member answered, unless they are failing now.
+func (c *causes) lastReads(v *View) map[cluster.ID]cluster.Latency {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	reads := make(map[cluster.ID]cluster.Latency, len(c.byMember))
+	for id, a := range c.byMember {
+		var answers []float64
+		if !v.failsNow(id, observe.OpReadLinearizable) {
+			answers = slices.Clone(a.answers)
+		}
+		reads[id] = cluster.LatencyOf(answers)
+	}
+	return reads
 }
 
 // measure ends the period of each member at its newest digest, or now if it has none since recent.

@@ -182,13 +182,7 @@ func (m *monitor) record(r observe.Round) {
 	m.count(len(m.labels.all()))
 	m.stalls.record(&v)
 	m.terms.record(&v)
-
-	for i := range v.Members {
-		mem := &v.Members[i]
-		if mem.Read.Confirmed() { // the linearizable read is also a latency sample
-			m.Sample(mem.ID, observe.OpReadLinearizable, v.Start, mem.Read.Took)
-		}
-	}
+	m.recordReads(&v)
 
 	m.publish(t.events()...)
 	m.publish(revisionEvents(&v, r.Found)...)
@@ -197,27 +191,6 @@ func (m *monitor) record(r observe.Round) {
 	m.observer.TryPeerPorts(&v, schedule.PeerPorts)
 	if !t.late() {
 		m.lastState = m.lastState.next(v)
-	}
-}
-
-// Sample implements observe.ProbeSink.
-func (m *monitor) Sample(member cluster.ID, op string, at time.Time, took time.Duration) {
-	if label, ok := m.labels.of(member); ok {
-		m.store.Sample(member, op, at, took)
-		m.stalls.waits.answer(member, op, at, took)
-		m.causes.probed(member, op, probeResult{ended: at.Add(took), took: took})
-		m.opts.Sink.Observe(m.name, label, op, took)
-	}
-}
-
-// Fail implements observe.ProbeSink.
-func (m *monitor) Fail(member cluster.ID, op string, reason cluster.Reason) {
-	if label, ok := m.labels.of(member); ok {
-		m.stalls.waits.fail(member, op, reason, &m.opts)
-		if reason == cluster.ReasonTimeout {
-			m.causes.probed(member, op, probeResult{ended: time.Now(), timedOut: true})
-		}
-		m.opts.Sink.Fail(m.name, label, op, reason)
 	}
 }
 
@@ -243,6 +216,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 	view.Disks, view.Usage = m.readings.since(recent)
 	view.FewSyncs, view.Stalls = m.readings.fewSyncs(recent), m.stalls.all()
+	view.anyGrowth = sum.AnyGrowth
 	view.KeysLost = m.keyCounts.lost(now, now.Sub(recent))
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
@@ -273,11 +247,8 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 
 	view.BlindSpots = m.blindSpots(&view, cfg, schedule)
-	for _, l := range sum.Latency {
-		if label, ok := labels[l.Member]; ok && !view.failsNow(l.Member, l.Op) {
-			view.Latency = append(view.Latency, Latency{Member: label, Op: l.Op, Latency: l.Latency})
-		}
-	}
+	view.addLatencies(sum.Latency, labels)
+	view.lastReads = m.causes.lastReads(&view)
 
 	view.Health = check.Assess(view.Evidence(now))
 	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causePeriod), v.Term)), now)

@@ -14,7 +14,8 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 		Now: now, Verdict: v.Verdict, BlindSpots: v.BlindSpots, Thresholds: v.Thresholds,
 		Configured: v.Configured, Endpoints: v.Endpoints, PeerPorts: v.PeerPorts, NewConnections: v.NewConnections,
 		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth,
-		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: readsOf(v), Stalls: recentStalls(v.Stalls), Mark: v.Mark,
+		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: readsOf(v), LastReads: v.lastReads,
+		Stalls: recentStalls(v.Stalls), Mark: v.Mark,
 		Clients: map[cluster.ID][]cluster.Rate{}, SlowWatchers: map[cluster.ID]float64{},
 		Kubernetes: v.Kubernetes, Compaction: v.compaction(),
 		Certificates: v.Certificates, Backups: v.Backups.evidence(),
@@ -27,6 +28,9 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 		if slow, known := u.SlowWatchers.Get(); known && slow > 0 {
 			e.SlowWatchers[id] = slow
 		}
+	}
+	if v.anyGrowth != nil {
+		e.Growth = v.anyGrowth
 	}
 	if v.Hash != nil {
 		e.Diverged = v.Hash.Mismatch

@@ -51,6 +51,7 @@ type Options struct {
 // identified by their labels. It is called concurrently.
 type Sink interface {
 	Observe(cluster, member, op string, took time.Duration)
+	TimeOut(cluster, member, op string, waited time.Duration)
 	Fail(cluster, member, op string, reason cluster.Reason)
 	// Forget is called when a member is gone, ForgetCluster when a cluster is no
 	// longer configured.
@@ -129,6 +130,7 @@ func New(o Options) *Fleet {
 type noSink struct{}
 
 func (noSink) Observe(_, _, _ string, _ time.Duration) {}
+func (noSink) TimeOut(_, _, _ string, _ time.Duration) {}
 func (noSink) Fail(_, _, _ string, _ cluster.Reason)   {}
 func (noSink) Forget(_, _ string)                      {}
 func (noSink) ForgetCluster(string)                    {}

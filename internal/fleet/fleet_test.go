@@ -55,6 +55,8 @@ func (r *recorder) of(cluster string) string {
 
 func (r *recorder) Observe(cluster, member, op string, _ time.Duration) { r.note(cluster, "sample") }
 
+func (r *recorder) TimeOut(cluster, member, op string, _ time.Duration) { r.note(cluster, "failure") }
+
 func (r *recorder) Fail(cluster, member, op string, _ cluster.Reason) { r.note(cluster, "failure") }
 
 func (r *recorder) Forget(cluster, member string) { r.note(cluster, "without "+member) }

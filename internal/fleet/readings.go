@@ -38,6 +38,13 @@ type reading struct {
 	requests, failures, cpu, received, sent cluster.Opt[float64] // the counters behind Usage
 }
 
+// restartedSince reports whether a counter has started over. The syncs alone may not show that: a
+// member that serves only reads makes most of them when it starts.
+func (r *reading) restartedSince(before *reading) bool {
+	fell := func(from, to cluster.Opt[float64]) bool { return from.OK && to.OK && to.Or(0) < from.Or(0) }
+	return r.walFsync.Count < before.walFsync.Count || fell(before.requests, r.requests) || fell(before.cpu, r.cpu)
+}
+
 // etcdServices is how the names of etcd's own gRPC services begin.
 const etcdServices = "etcdserverpb."
 
@@ -100,7 +107,7 @@ func (r *readings) record(id cluster.ID, digest cluster.Digest, own ownRequests)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w := r.byMember[id]
-	if w.base.at.IsZero() || now.walFsync.Count < w.last.walFsync.Count { // the member restarted
+	if w.base.at.IsZero() || now.restartedSince(&w.last) {
 		w = window{base: now, next: now, slow: slow, nextSlow: slow}
 	}
 	w.slow, w.nextSlow = least(w.slow, slow), least(w.nextSlow, slow)

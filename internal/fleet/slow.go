@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -40,23 +39,4 @@ func readsOf(v *View) map[cluster.ID]cluster.Latency {
 		}
 	}
 	return reads
-}
-
-// failsNow reports whether that kind of request does not work through a member. Only requests that succeed
-// are samples, so its latency would be that of the time before.
-func (v *View) failsNow(id cluster.ID, op string) bool {
-	m := v.Verdict.Member(id)
-	switch {
-	case m == nil:
-		return false
-	case cluster.IsFalse(m.Up), m.ShutsUsOut():
-		return true
-	case op == observe.OpReadSerializable:
-		return false
-	case cluster.IsFalse(v.Verdict.HasQuorum), cluster.IsFalse(m.Confirmed):
-		return true
-	}
-
-	writesFail := func(b cluster.BlindSpot) bool { return b.Subject == cluster.SubjectWriteProbe }
-	return op == observe.OpWrite && slices.ContainsFunc(v.BlindSpots, writesFail)
 }

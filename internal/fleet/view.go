@@ -20,7 +20,7 @@ type View struct {
 	Health     check.Health
 	Track      cluster.Track
 	Mark       cluster.RevisionMark          // its findings are those that have not expired
-	Growth     map[cluster.ID]cluster.Growth // by member; only members that grow measurably
+	Growth     map[cluster.ID]cluster.Growth // by member; only members that have been observed for a minute
 	Quotas     map[cluster.ID]cluster.Quota  // by member; only members whose quota is known
 	Disks      map[cluster.ID]cluster.Disk   // by member; only members whose own metrics are read
 	Usage      map[cluster.ID]Usage          // by member; only members whose own metrics are read
@@ -65,6 +65,10 @@ type View struct {
 	// SnapshotAge is the age of the verdict when the View was made, counted from
 	// the start of its round.
 	SnapshotAge time.Duration
+
+	// These are only evidence for the checks, and nil in a View that was built elsewhere.
+	anyGrowth map[cluster.ID]cluster.Growth  // also from an observation that is too short for Growth
+	lastReads map[cluster.ID]cluster.Latency // see check.Evidence
 }
 
 // Latency summarizes one member's recent probes of one kind.

@@ -122,11 +122,11 @@ func latencies() []*panel {
 		probes("Serializable reads", "Latency of probes that a member serves alone: its own speed, without disk and peers.", "{{cluster}}", perCluster, "read_serializable"),
 		probes("Writes", "Latency of probes that write one small key. It includes two disk syncs and a round trip.", "{{cluster}}", perCluster, "write").
 			empty("requires --probe.write"),
-		heatmap("Linearizable reads, distribution", "Number of probes by latency. Two separate bands mean two groups, such as nearby members and one that is far away.",
+		heatmap("Linearizable reads, distribution", "Number of answered probes by latency. Two separate bands mean two groups, such as nearby members and one that is far away.",
 			q("{{le}}", heat), q("", native)),
 		graph("Linearizable reads by member, p99", "Shows whether one member is slow, or all of them.", q("{{cluster}} {{member}}", m.probeQuantile("0.99", perMember, "read_linearizable"))).
 			unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh").size(12, 8),
-		graph("Failed probes", "Per second, by reason. Failed probes are not part of the latency above.", q("{{cluster}} {{op}}: {{reason}}", failed)).
+		graph("Failed probes", "Per second, by reason. Timeouts also count in the percentiles above.", q("{{cluster}} {{op}}: {{reason}}", failed)).
 			unit("reqps").empty("the metric appears with the first failed probe").size(24, 6),
 	}
 }
@@ -169,10 +169,11 @@ func database() []*panel {
 		graph("Size and space in use", "The database file and the data in it, for the largest member. The difference is free space, which etcd reuses and a defragmentation returns.",
 			q("{{cluster}} file", most("max", perCluster, size)), q("{{cluster}} in use", most("max", perCluster, inUse))).
 			unit("bytes").runbooks("EtcdDatabaseFragmented"),
-		graph("Growth of the data", "Growth of the space in use: the median slope of the history in etcd-monitor, which restarts after a defragmentation.",
-			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
+		graph("Growth of the data", "Growth of the database file and of the space in use in the last two minutes. Regular steps and compactions are averaged. The time to quota follows the file.",
+			q("{{cluster}} {{member}} file", m.gauge(perMember, "etcd_monitor_member_db_growth_bytes_per_second")),
+			q("{{cluster}} {{member}} in use", m.gauge(perMember, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
 			unit("binBps").runbooks("EtcdDatabaseFillingUp").empty("requires a minute of history"),
-		stat("Time to quota", "Time until the fullest member reaches its quota at the current growth rate. Orange while EtcdDatabaseFillingUp fires, which ignores a single burst. Without the rules, orange below two days.",
+		stat("Time to quota", "Time until the fullest member reaches its quota at the current growth rate. Orange below two days. EtcdDatabaseFillingUp reports the same figure, but waits until the growth outlasts a single burst.",
 			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", fillingHorizon, "blue").
 			words(timeToQuotaWords).runbooks("EtcdDatabaseFillingUp").size(8, 8),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", q("{{cluster}} {{member}}", size+"\n-\n"+inUse)).

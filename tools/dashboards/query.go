@@ -55,9 +55,17 @@ func (s scope) quantile(q, by, metric string, matchers ...string) string {
 	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
-// probeQuantile is a quantile of the latency of one kind of probe.
+// probeQuantile is a quantile of the latency of one kind of probe, with those that timed out. It is
+// built like the recorded series etcd_monitor:probe_latency_seconds:p99.
 func (s scope) probeQuantile(q, by, op string) string {
-	return s.quantile(q, by, "etcd_monitor_probe_duration_seconds", fmt.Sprintf("op=%q", op))
+	rate := func(suffix string, matchers ...string) string {
+		return "rate(" + s.of("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + "[$__rate_interval])"
+	}
+
+	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
+	classic := most("sum", by+", le", rate("duration_seconds_bucket")+" or "+timeouts)
+	native := most("sum", by, rate("wait_seconds")+" or "+rate("duration_seconds"))
+	return fmt.Sprintf("histogram_quantile(%s, %s) >= 0\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
 func jobAsCluster(query string) string {

@@ -47,19 +47,18 @@ func tolerance() string {
 var toleranceWords = says(0.5, "0 by design", "blue")
 
 // timeToQuota is in seconds, and -1 if no database grows. A full one does not grow either, and etcd
-// may raise NOSPACE a little below the quota, so the alarm comes first. Next is the time that
-// EtcdDatabaseFillingUp reports. The exporter's estimate follows every burst, so it is replaced by -2 if
-// it is short although the rules see no reason to alert.
+// may raise NOSPACE a little below the quota, so the alarm comes first. The estimates follow in the
+// order in which EtcdDatabaseFillingUp takes its figure from them.
 func timeToQuota() string {
 	left := most("min", perCluster, clusters.of("etcd_monitor_member_db_seconds_to_quota"))
 	full := clusters.gauge(perCluster, "etcd_monitor_member_alarm_active", `alarm="NOSPACE"`)
 	alerted := most("min", perCluster, clusters.of("etcd_monitor:db_filling_seconds"))
-	burst := fmt.Sprintf("0 * (%s > 0 < %d) - 2 and %s", left, fillingHorizon, clusters.gauge(perCluster, "etcd_monitor:db_file_ratio"))
+	soon := fmt.Sprintf("%s < %d", left, fillingHorizon)
 
-	return firstOf("0 * ("+full+" == 1)", alerted, burst, left+" < +Inf", "-("+left+" == bool +Inf)")
+	return firstOf("0 * ("+full+" == 1)", soon, alerted, left+" < +Inf", "-("+left+" == bool +Inf)")
 }
 
-var timeToQuotaWords = says(-2, "growing, no alert", "blue", -1, "not growing", "blue", 0, "FULL", "red")
+var timeToQuotaWords = says(-1, "not growing", "blue", 0, "FULL", "red")
 
 // fillingHorizon is the longest time that EtcdDatabaseFillingUp reports, in seconds.
 const fillingHorizon = 2 * 86400

@@ -70,6 +70,9 @@ func TestRecordingsHaveWhatRulesRead(t *testing.T) {
 		"etcd_disk_wal_fsync_duration_seconds_sum", "etcd_monitor_member_wal_fsync_duration_seconds_sum",
 		"etcd_disk_backend_commit_duration_seconds_sum", "etcd_monitor_member_backend_commit_duration_seconds_sum")
 
+	// The first gives an alert its figure, but never decides whether it fires. The second is no series in text.
+	kept = append(kept, "etcd_monitor_member_db_seconds_to_quota", "etcd_monitor_probe_wait_seconds")
+
 	// No recorded fault spares the open connections. The nights have one that does.
 	kept = append(kept, "etcd_monitor_cluster_accepts_connections", "etcd_monitor_member_accepts_connections")
 

@@ -124,7 +124,8 @@ func probeOnce(b *testing.B, c *Observer) {
 	s := &samples{}
 	p := &prober{c: c, sink: s}
 	for _, e := range c.targets() {
-		p.startReads(b.Context(), e)
+		p.start(b.Context(), e, &e.queues.serializable, OpReadSerializable)
+		p.start(b.Context(), e, &e.queues.linearizable, OpReadLinearizable)
 	}
 	p.flying.Wait()
 	if n, failed := s.total(OpReadLinearizable); n != 3 || failed != 0 {

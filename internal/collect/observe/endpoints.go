@@ -17,7 +17,7 @@ import (
 type endpoint struct {
 	*etcd.Conn
 	wanted cluster.ID // the member that advertises this address; 0 for a configured endpoint
-	flight inFlight
+	queues probeQueues
 	// unanswered is how long the member has been alive without returning its Status, as a time.Duration.
 	unanswered atomic.Int64
 
@@ -42,7 +42,6 @@ type endpoint struct {
 	search    search // for the member that advertises the address
 	// quotaMissing is set if the member's Status does not include its quota.
 	quotaMissing bool
-	lastRead     time.Time // when a round's confirming read was sent
 }
 
 func (c *Observer) dial(a etcd.Address, wanted cluster.ID) (*endpoint, error) {
@@ -187,9 +186,6 @@ func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.Liste
 
 	e.learner = a.Status != nil && a.Status.IsLearner
 	e.quotaMissing = a.Status != nil && !a.Status.Quota.OK
-	if a.Read.Confirmed() {
-		e.lastRead = at
-	}
 
 	switch {
 	case e.balanced:

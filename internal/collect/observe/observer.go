@@ -75,6 +75,7 @@ type Observer struct {
 	// allowLoopback is set if a configured endpoint is on this host, so a loopback address
 	// in the member list means this host too.
 	allowLoopback atomic.Bool
+	probed        atomic.Pointer[[]*endpoint] // in the current turn of the probes; nil without probes
 
 	mu        sync.Mutex // guards the fields below
 	endpoints []*endpoint

@@ -22,8 +22,7 @@ func (s *samples) want(t *testing.T, m *fake.Server, op string, taken, failed in
 	}
 }
 
-// readyToProbe returns fake members and an observer that has found them through the first one. Its
-// round is too old to count as a sample.
+// readyToProbe returns fake members and an observer that has found them through the first one.
 func readyToProbe(t *testing.T, members int) (*fake.Cluster, *Observer) {
 	t.Helper()
 	f := fake.New(t, members)
@@ -85,8 +84,7 @@ func probeConfigured(t *testing.T) {
 	}
 }
 
-// probesBesideScrapes: if rounds confirm every member more often than the probes
-// would, no linearizable probes are sent. Serializable ones still are.
+// probesBesideScrapes: the probes keep their pace, however many rounds there are.
 func probesBesideScrapes(t *testing.T) {
 	f, c := readyToProbe(t, 3)
 	wantHealthy(t, c, 3)
@@ -98,7 +96,7 @@ func probesBesideScrapes(t *testing.T) {
 
 	for _, m := range f.Servers() {
 		s.want(t, m, OpReadSerializable, 10, 0, "")
-		s.want(t, m, OpReadLinearizable, 0, 0, "")
+		s.want(t, m, OpReadLinearizable, 10, 0, "")
 	}
 }
 
@@ -117,23 +115,26 @@ func probeWrites(t *testing.T) {
 	wantTakes(t, 2*time.Second, stop)
 }
 
+// offBeat has slots of 300 ms, so that the last timeouts do not end just when a probe is due.
+var offBeat = ProbeOptions{Interval: 3 * time.Second, Samples: 10}
+
 // probeFrozen: a member that hangs does not delay the others or reduce their
 // samples. Its own probes fail with the right reason, and no calls queue up.
 func probeFrozen(t *testing.T) {
 	f, c := readyToProbe(t, 3)
 	f.Server(1).Freeze()
 	before := c.Dialer().Calls()[callRange]
-	s := probeFor(t, c, often, 30)
+	s := probeFor(t, c, offBeat, 60)
 
-	// A failure counts for its own slot and for those within its timeout of 2 s or 5 s.
-	s.want(t, f.Server(1), OpReadSerializable, 0, 2*(1+10), cluster.ReasonTimeout)
-	s.want(t, f.Server(1), OpReadLinearizable, 0, 1+25, cluster.ReasonTimeout)
+	// A request fails for all probes that were due when it was sent: the last ones after 8 s and 5 s.
+	s.want(t, f.Server(1), OpReadSerializable, 0, 1+26, cluster.ReasonTimeout)
+	s.want(t, f.Server(1), OpReadLinearizable, 0, 1+16, cluster.ReasonTimeout)
 	for _, op := range Ops[:2] {
-		s.want(t, f.Server(0), op, 30, 0, "")
-		s.want(t, f.Server(2), op, 30, 0, "")
+		s.want(t, f.Server(0), op, 40, 0, "")
+		s.want(t, f.Server(2), op, 40, 0, "")
 	}
-	if n := c.Dialer().Calls()[callRange] - before - 4*30; n != 5 {
-		t.Errorf("%d calls to the frozen member, want three that failed and two that were cancelled", n)
+	if n := c.Dialer().Calls()[callRange] - before - 4*40; n != 9 {
+		t.Errorf("%d calls to the frozen member, want seven that failed and two that were cancelled", n)
 	}
 
 	f.Server(1).Thaw()
@@ -145,13 +146,13 @@ func probeWithoutQuorum(t *testing.T) {
 	f, c := readyToProbe(t, 3)
 	f.Server(1).Kill()
 	f.Server(2).Kill()
-	s := probeFor(t, c, often, 30)
+	s := probeFor(t, c, offBeat, 60)
 	sent := c.Dialer().Calls()
 	elapse(time.Minute)
 
-	s.want(t, f.Server(0), OpReadSerializable, 30, 0, "")
-	s.want(t, f.Server(0), OpReadLinearizable, 0, 1+25, cluster.ReasonTimeout)
-	s.want(t, f.Server(1), OpReadSerializable, 0, 30, cluster.ReasonRefused)
+	s.want(t, f.Server(0), OpReadSerializable, 40, 0, "")
+	s.want(t, f.Server(0), OpReadLinearizable, 0, 1+16, cluster.ReasonTimeout)
+	s.want(t, f.Server(1), OpReadSerializable, 0, 40, cluster.ReasonRefused)
 	if now := c.Dialer().Calls(); !maps.Equal(now, sent) {
 		t.Errorf("calls after the end: %v, before it %v", now, sent)
 	}

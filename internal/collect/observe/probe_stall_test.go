@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,27 +10,49 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// A stall counts as many failures as probes were due during it, not as many as
-// were actually sent.
+// Each probe that is due in a stall counts with the time that it waited, but few requests are sent.
 func TestProbeCountsTheSlotsOfAStall(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, c := readyToProbe(t, 1)
-		f.Server(0).Tell(fake.Script{Before: fake.Silent})
-		before := f.Calls()
-		s, _ := probe(t, c, ProbeOptions{Interval: 3 * time.Second, Samples: 10})
-		elapse(5 * time.Second)
+		end := time.Now().Add(12 * time.Second)
+		f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, _ string) error {
+			background.Sleep(ctx, time.Until(end))
+			return ctx.Err()
+		}})
+		s, stop := probe(t, c, ProbeOptions{Interval: 22 * time.Second, Samples: 10})
+		elapse(14 * time.Second)
+		stop()
 
-		// Seven slots of 300 ms begin within a timeout of 2 s, and 17 within one of 5 s.
-		s.want(t, f.Server(0), OpReadSerializable, 0, 2*7, cluster.ReasonTimeout)
-		s.want(t, f.Server(0), OpReadLinearizable, 0, 17, cluster.ReasonTimeout)
-		if n := cost(f, before)[callRange]; n != 4 {
-			t.Errorf("%d calls, want three that failed and one that waits", n)
+		// Requests time out after 5 and 10 s, for one and two probes. Three more are answered.
+		s.want(t, f.Server(0), OpReadLinearizable, 3, 3, cluster.ReasonTimeout)
+		var got []time.Duration
+		for _, latency := range s.latencies[probed{cluster.ID(f.Server(0).ID), OpReadLinearizable}] {
+			got = append(got, latency.Round(100*ms))
+		}
+		if want := []time.Duration{5000 * ms, 7800 * ms, 5600 * ms, 5400 * ms, 3200 * ms, 1000 * ms, 0}; !slices.Equal(got, want) {
+			t.Errorf("latencies %v, want %v", got, want)
+		}
+	})
+}
+
+// Waiting for our own earlier request must not make a slow member look slower.
+func TestProbeOfASteadyDelay(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		const delay = 5 * slot / 2
+		f, c := readyToProbe(t, 1)
+		f.Server(0).Tell(fake.Script{Delay: delay})
+		s := probeFor(t, c, often, 11)
+
+		got := s.latencies[probed{cluster.ID(f.Server(0).ID), OpReadLinearizable}]
+		if want := slices.Repeat([]time.Duration{delay + trip}, 8); !slices.Equal(got, want) {
+			t.Errorf("latencies %v, want %v", got, want)
 		}
 	})
 }

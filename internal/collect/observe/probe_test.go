@@ -24,27 +24,36 @@ type probed struct {
 
 // samples is a ProbeSink that keeps all samples.
 type samples struct {
-	mu     sync.Mutex // guards the fields below
-	at     map[probed][]time.Time
-	failed map[probed][]cluster.Reason
+	mu        sync.Mutex                  // guards the fields below
+	at        map[probed][]time.Time      // of each request that was answered
+	failed    map[probed][]cluster.Reason // of each probe
+	latencies map[probed][]time.Duration  // of each probe
 }
 
-func (s *samples) Sample(member cluster.ID, op string, at time.Time, _ time.Duration) {
+func (s *samples) Probed(r ProbeResult) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.at == nil {
 		s.at = map[probed][]time.Time{}
+		s.failed = map[probed][]cluster.Reason{}
+		s.latencies = map[probed][]time.Duration{}
 	}
-	s.at[probed{member, op}] = append(s.at[probed{member, op}], at)
+
+	key := probed{r.Member, r.Op}
+	s.latencies[key] = append(s.latencies[key], r.Latencies...)
+	if r.Failure == "" {
+		s.at[key] = append(s.at[key], r.Ended.Add(-r.Took))
+		return
+	}
+	for range r.Latencies {
+		s.failed[key] = append(s.failed[key], r.Failure)
+	}
 }
 
-func (s *samples) Fail(member cluster.ID, op string, reason cluster.Reason) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.failed == nil {
-		s.failed = map[probed][]cluster.Reason{}
-	}
-	s.failed[probed{member, op}] = append(s.failed[probed{member, op}], reason)
+func (q *probeQueue) isBusy() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.busy
 }
 
 func (s *samples) times(m *etcdtest.Member, op string) []time.Time {
@@ -121,9 +130,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	etcdtest.Eventually(t, startsWithin, "twenty samples of each kind and member", func() bool {
 		for _, m := range e.Members() {
 			for _, op := range Ops[:2] {
-				// The round above may have provided the first linearizable
-				// sample.
-				if len(s.times(m, op)) < turns-1 {
+				if len(s.times(m, op)) < turns {
 					return false
 				}
 			}
@@ -133,7 +140,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	enough.Store(true)
 	etcdtest.Eventually(t, startsWithin, "the end of the last probes", func() bool {
 		return halted.Load() && !slices.ContainsFunc(c.targets(), func(e *endpoint) bool {
-			return e.flight.serializable.busy.Load() || e.flight.linearizable.busy.Load()
+			return e.queues.serializable.isBusy() || e.queues.linearizable.isBusy()
 		})
 	})
 	took := time.Since(began)

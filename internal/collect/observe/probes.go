@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -26,8 +25,19 @@ var Ops = []string{OpReadLinearizable, OpReadSerializable, OpWrite}
 
 // ProbeSink receives the results of latency probes. It is called concurrently.
 type ProbeSink interface {
-	Sample(member cluster.ID, op string, at time.Time, took time.Duration)
-	Fail(member cluster.ID, op string, reason cluster.Reason)
+	Probed(ProbeResult)
+}
+
+// ProbeResult is the outcome of one request.
+type ProbeResult struct {
+	Member  cluster.ID
+	Op      string
+	Failure cluster.Reason // empty if it was answered
+	Ended   time.Time
+	Took    time.Duration
+	// Latencies has one value for each probe that the request stood for. There are several if the
+	// request before it was slow.
+	Latencies []time.Duration
 }
 
 // ProbeOptions set how many latency samples to take.
@@ -60,17 +70,8 @@ func (o ProbeOptions) slot() time.Duration {
 	return slot
 }
 
-// inFlight records which kinds of probe are running at an endpoint, so that no
-// others queue up behind one that hangs.
-type inFlight struct{ linearizable, serializable, write flight }
-
-// flight is the state of one kind of probe. Probes that were due while another
-// one hung are counted as failures if that one fails. Otherwise a stall of ten
-// seconds would show as a few failures among hundreds of good samples.
-type flight struct {
-	busy    atomic.Bool
-	skipped atomic.Int64
-}
+// probeQueues has an endpoint's queue for each kind of probe.
+type probeQueues struct{ linearizable, serializable, write probeQueue }
 
 // Probe takes latency samples until ctx ends. They are spread evenly over the
 // interval and over the members: samples taken at the same time would measure
@@ -83,7 +84,18 @@ func (c *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, o ProbeOptions
 	context.AfterFunc(ctx, func() {
 		defer wg.Done()
 		p.flying.Wait() // no write may follow once the key is deleted
+		c.probed.Store(nil)
 		p.writer.cleanUp()
+	})
+}
+
+// IsProbed reports whether the member takes part in the current turn of the probes.
+func (c *Observer) IsProbed(member cluster.ID) bool {
+	turn := c.probed.Load()
+	return turn != nil && slices.ContainsFunc(*turn, func(e *endpoint) bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return e.last.Member == member
 	})
 }
 
@@ -113,9 +125,10 @@ func (p *prober) next(ctx context.Context) time.Duration {
 
 	e := p.turn[0]
 	p.turn = p.turn[1:]
-	p.startReads(ctx, e)
+	p.start(ctx, e, &e.queues.serializable, OpReadSerializable)
+	p.start(ctx, e, &e.queues.linearizable, OpReadLinearizable)
 	if e == p.write {
-		p.start(ctx, e, &e.flight.write, OpWrite)
+		p.start(ctx, e, &e.queues.write, OpWrite)
 	}
 	return p.pause
 }
@@ -126,9 +139,11 @@ func (p *prober) begin() bool {
 	if p.o.ConfiguredOnly {
 		p.turn = slices.DeleteFunc(p.turn, func(e *endpoint) bool { return e.Advertised })
 	}
+	p.c.probed.Store(new(p.turn))
 	if len(p.turn) == 0 {
 		return false
 	}
+
 	p.pause = p.slot / time.Duration(len(p.turn))
 	// A write costs the whole cluster a proposal, so there are Samples writes per
 	// interval in total, spread over the members, not per member.
@@ -171,69 +186,80 @@ func (c *Observer) targets() []*endpoint {
 	return out
 }
 
-func (p *prober) startReads(ctx context.Context, e *endpoint) {
-	p.start(ctx, e, &e.flight.serializable, OpReadSerializable)
+// start queues a probe, and sends it at once unless one of its kind is still running.
+func (p *prober) start(ctx context.Context, e *endpoint, q *probeQueue, op string) {
 	e.mu.Lock()
-	recent, learner := time.Since(e.lastRead) < p.slot, e.learner
+	learner := e.learner
 	e.mu.Unlock()
-	if recent || learner {
-		return // the round's linearizable read was the sample for this slot
-	}
-	p.start(ctx, e, &e.flight.linearizable, OpReadLinearizable)
-}
-
-// start starts a probe unless one of its kind is still running.
-func (p *prober) start(ctx context.Context, e *endpoint, f *flight, op string) {
-	if !f.busy.CompareAndSwap(false, true) {
-		f.skipped.Add(1)
+	if learner && op != OpReadSerializable {
 		return
 	}
-	p.flying.Go(func() {
-		defer f.busy.Store(false)
-		f.skipped.Store(0)
-		p.probe(ctx, e, f, op)
-	})
+
+	if mustSend := q.add(time.Now()); mustSend {
+		p.flying.Go(func() { p.drain(ctx, e, q, op) })
+	}
 }
 
-// probe takes one sample, or counts a failure.
-func (p *prober) probe(ctx context.Context, e *endpoint, f *flight, op string) {
-	e.mu.Lock()
-	member, learner := e.last.Member, e.learner
-	e.mu.Unlock()
-	if learner && op == OpWrite {
-		return
+// drain sends one request after another, until no probe is due.
+func (p *prober) drain(ctx context.Context, e *endpoint, q *probeQueue, op string) {
+	afterTimeout := false
+	for due := q.take(); len(due) > 0; due = q.take() {
+		if p.stopping(ctx) {
+			continue
+		}
+
+		sent := time.Now()
+		r := p.request(ctx, e, op)
+		if r.Failure != "" && p.stopping(ctx) {
+			continue
+		}
+
+		for _, at := range due {
+			r.Latencies = append(r.Latencies, clientLatency(sent.Sub(at), r.Took, afterTimeout))
+		}
+		p.sink.Probed(r)
+		afterTimeout = r.Failure == cluster.ReasonTimeout
 	}
+}
+
+func (p *prober) stopping(ctx context.Context) bool { return ctx.Err() != nil || p.c.ctx.Err() != nil }
+
+// request sends one request. Its result has no Latencies yet.
+func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResult {
+	e.mu.Lock()
+	r := ProbeResult{Member: e.last.Member, Op: op}
+	e.mu.Unlock()
 
 	timeout := p.c.opts.LinearizableTimeout
 	if op == OpReadSerializable {
 		timeout = p.c.opts.LocalTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	began := time.Now()
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	var start time.Time
 	var err error
 	if op == OpWrite {
-		start, err = p.writer.put(ctx, e)
+		r.Took, err = p.writer.put(limited, e)
 	} else {
-		start, err = e.read(ctx, op == OpReadSerializable)
+		r.Took, err = e.read(limited, op == OpReadSerializable)
+	}
+	r.Ended = time.Now()
+	if err == nil {
+		p.noteWrite(op, nil)
+		return r
 	}
 
-	switch took := time.Since(start); {
-	case err == nil, op == OpReadLinearizable && etcd.FailureOf(err, nil, 0).Reason == cluster.ReasonDenied:
-		p.sink.Sample(member, op, start, took)
-		p.noteWrite(op, nil)
-	case p.c.ctx.Err() != nil, ctx.Err() == context.Canceled: // it failed because we are stopping
-	default:
-		failure := e.Failure(err, start)
-		p.sink.Fail(member, op, failure.Reason)
-		if e.Connected() { // otherwise the member is reported as down
-			p.noteWrite(op, failure)
-		}
-		for range f.skipped.Load() {
-			p.sink.Fail(member, op, cluster.ReasonTimeout)
-		}
+	failure := e.Failure(err, began)
+	if op == OpReadLinearizable && failure.Reason == cluster.ReasonDenied {
+		return r // etcd checks the permission only after a quorum has confirmed the read.
 	}
+
+	r.Failure, r.Took = failure.Reason, r.Ended.Sub(began)
+	if e.Connected() && !p.stopping(ctx) { // Without a connection, the member is reported as down.
+		p.noteWrite(op, failure)
+	}
+	return r
 }
 
 // noteWrite records the outcome of a write probe. Reads need no record, as each round makes one.
@@ -243,8 +269,8 @@ func (p *prober) noteWrite(op string, f *cluster.Failure) {
 	}
 }
 
-// read makes the request of a read probe, and returns when it was sent.
-func (e *endpoint) read(ctx context.Context, serializable bool) (time.Time, error) {
+// read makes the request of a read probe, and returns how long it took.
+func (e *endpoint) read(ctx context.Context, serializable bool) (time.Duration, error) {
 	start, tries := time.Now(), 0
 	read := func(ctx context.Context) error {
 		if tries == 0 { // latency includes an election, but not a login
@@ -255,76 +281,10 @@ func (e *endpoint) read(ctx context.Context, serializable bool) (time.Time, erro
 	err := e.Call(ctx, read)
 	for err != nil && etcd.LeaderChanged(err.Error()) {
 		if !background.Sleep(ctx, 20*time.Millisecond) { // clients retry too
-			return start, ctx.Err()
+			return time.Since(start), ctx.Err()
 		}
 		tries++
 		err = e.Call(ctx, read)
 	}
-	return start, err
-}
-
-// writer is the write probe. It always writes the same key, under a lease that
-// deletes the key if we are gone.
-type writer struct {
-	c       *Observer
-	key     string
-	lease   atomic.Int64
-	renewed atomic.Pointer[time.Time] // with its monotonic reading, so clock changes do not matter; nil before the first
-}
-
-const leaseTTL = 60 * time.Second
-
-// put makes the request of a write probe, and returns when it was sent.
-func (w *writer) put(ctx context.Context, e *endpoint) (time.Time, error) {
-	start := time.Now()
-	if err := w.renew(ctx, e); err != nil {
-		return start, err
-	}
-	err := e.Call(ctx, func(ctx context.Context) error {
-		start = time.Now()
-		return etcd.Identified(e.KV.Put(ctx, &pb.PutRequest{
-			Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
-		}))
-	})
-	return start, err
-}
-
-// renew takes a new lease once half the TTL of the old one has passed. The next
-// write attaches the key to it, and the old one expires with no keys.
-func (w *writer) renew(ctx context.Context, e *endpoint) error {
-	if at := w.renewed.Load(); at != nil && time.Since(*at) < leaseTTL/2 {
-		return nil
-	}
-	resp, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(leaseTTL.Seconds())})
-	if err = etcd.Identified(resp, err); err != nil { // without a lease, the key would stay forever
-		return err
-	}
-	w.lease.Store(resp.GetID())
-	w.renewed.Store(new(time.Now()))
-	return nil
-}
-
-// cleanUp revokes the lease, which deletes the key. If that fails, the lease
-// expires by itself.
-func (w *writer) cleanUp() {
-	id := w.lease.Load()
-	if id == 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.c.ctx), w.c.opts.LocalTimeout)
-	defer cancel()
-	var last *cluster.Failure
-	for _, e := range w.c.targets() {
-		start := time.Now()
-		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
-		if err == nil {
-			return
-		}
-		last = e.Failure(err, start)
-	}
-
-	if last != nil {
-		w.c.opts.Logger.Warn("the key of the write probe stays until its lease expires",
-			"cluster", w.c.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
-	}
+	return time.Since(start), err
 }

@@ -46,7 +46,7 @@ func TestSpace(t *testing.T) {
 	expect(t, check.Space, []found{
 		{"large, without a quota", Of(Holds(9 * GiB)).With(noQuota), "warning database_too_large m1"},
 		{"at its quota", Of(Holds(0.97 * GiB)).With(Grows(1, 1<<20)), "critical database_near_quota m1"},
-		{"filled for the first time", Of(Holds(0.1 * GiB)).With(Grows(1, GiB/7200.0)), ""},
+		{"filled for the first time", Of(Holds(0.1 * GiB)).With(Grows(1, GiB/7200.0)), "info database_growing m1"},
 		{"grows slowly", Of(Holds(0.5 * GiB)).With(Grows(1, 1)), ""},
 		{"Kubernetes has just started", Compacted(10 * time.Minute), ""},
 		{"a short history", history(500, values{cluster.DigestCompactRevision: 0}), ""},

@@ -31,6 +31,9 @@ type Evidence struct {
 	FewSyncs map[cluster.ID]cluster.Syncs   // recent syncs that are too few for the percentiles in Disks
 	Reads    map[cluster.ID]cluster.Latency // of linearizable reads
 	Stalls   map[cluster.ID][]cluster.Stall // oldest first
+	// LastReads has the times of the last linearizable reads that a member answered. Unlike Reads, it
+	// has no timeouts, and counts a stall once. It is empty for a member whose reads are failing.
+	LastReads map[cluster.ID]cluster.Latency
 
 	Diverged cluster.Opt[bool] // result of the last comparison of the members' data
 	Mark     cluster.RevisionMark

@@ -19,6 +19,7 @@ const (
 	DatabaseTooLarge  ID = "database_too_large"
 	DatabaseNearQuota ID = "database_near_quota"
 	DatabaseFillingUp ID = "database_filling_up"
+	DatabaseGrowing   ID = "database_growing"
 	CompactionStopped ID = "compaction_stopped"
 	NeverCompacted    ID = "never_compacted"
 )
@@ -26,9 +27,12 @@ const (
 const (
 	// fillingWithin: a database that will reach its quota this soon is reported.
 	fillingWithin = 4 * time.Hour
-	// fillingFrom is the fraction of the quota below which growth is ignored: that is a new cluster
+	// fillingFrom is the fraction of the quota below which growth is no fault: that is a new cluster
 	// being loaded with data.
 	fillingFrom = 0.3
+	// forecastReach is how many times longer than the observation a forecast may be. The five seconds of
+	// diagnose are good for about ten minutes.
+	forecastReach = 150
 	// longHistory is the number of revisions from which it is remarked on that none was ever compacted.
 	longHistory = 10_000
 )
@@ -49,9 +53,16 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 	},
 	{
 		ID: DatabaseFillingUp, Meaning: "A database will soon reach its quota if it goes on growing.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Limits: fmt.Sprintf("Soon is within %s, once %.0f %% of the quota is used.", display.Duration(fillingWithin), 100*fillingFrom),
+		Limits: fmt.Sprintf("Soon is within %s, once %.0f %% of the quota is used. A single burst does not count.", display.Duration(fillingWithin), 100*fillingFrom),
 		Alert:  "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
 		AlertDiffers: "The alert looks a day ahead, because it has six hours of history, and we may have only minutes.",
+	},
+	{
+		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small or was observed only briefly.", Needs: []Source{ClientAPI},
+		Limits: "It would reach its quota within " + display.Duration(fillingWithin) + ".", Runbook: "EtcdDatabaseFillingUp",
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			return do("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
+		},
 	},
 	{
 		ID: CompactionStopped, Meaning: "Kubernetes writes to the cluster, but no longer compacts it.", Needs: []Source{MemberMetrics},
@@ -133,13 +144,29 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 		s.add(DatabaseNearQuota, cluster.Critical, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
 	case s.exceeds(used, config.ThresholdDBQuotaRatioWarning), minFree > 0 && used > 1-minFree:
 		s.add(DatabaseNearQuota, cluster.Warning, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
-	case used > fillingFrom:
-		growth, grows := s.Growth[m.ID]
-		if left := cluster.SecondsToQuota(allocated, quota, growth); grows && left < fillingWithin.Seconds() {
-			s.add(DatabaseFillingUp, cluster.Warning, m.Label,
-				"The database of member %s will reach its quota in %s at the current rate of growth.", m.Label, display.Seconds(left))
-		}
+	default:
+		findGrowth(s, m, allocated, quota)
 	}
+}
+
+// findGrowth reports steady growth that would soon reach the quota. It is only a remark if the database
+// is still small, or if the forecast rests on too short an observation.
+func findGrowth(s *search, m *cluster.Member, size int64, quota float64) {
+	growth, known := s.Growth[m.ID]
+	left := cluster.SecondsToQuota(size, quota, growth)
+	if !known || growth.Burst || left >= fillingWithin.Seconds() {
+		return
+	}
+
+	observedEnough := left < forecastReach*growth.Over.Seconds()
+	if observedEnough && float64(size) > fillingFrom*quota {
+		s.add(DatabaseFillingUp, cluster.Warning, m.Label,
+			"The database of member %s will reach its quota in %s at the current rate of growth.", m.Label, display.Seconds(left))
+		return
+	}
+
+	s.add(DatabaseGrowing, cluster.Info, m.Label, "The database of member %s is growing by %s per second. If that continues, it reaches its quota in %s.",
+		m.Label, display.Bytes(growth.Size), display.Seconds(left))
 }
 
 func findStoppedCompaction(s *search) {

@@ -163,8 +163,8 @@ func noticed(s cluster.Stall) bool {
 // linearizable read waits for the leader.
 func findSlowReads(s *search, m *cluster.Member) {
 	limit, leader := s.limit(config.ThresholdMaxLatency), s.Verdict.Leader.Leader
-	typical, slow := typicalIfSlow(s.Reads[m.ID], limit)
-	_, slowLeader := typicalIfSlow(s.Reads[leader], limit)
+	typical, slow := s.slowReads(m.ID, limit)
+	_, slowLeader := s.slowReads(leader, limit)
 	if !slow || slowLeader && m.ID != leader {
 		return
 	}
@@ -175,6 +175,17 @@ func findSlowReads(s *search, m *cluster.Member) {
 	}
 	s.add(ReadsSlow, cluster.Warning, m.Label, "Linearizable reads through %s are slow: at least half take %s or longer, and the limit is %s.",
 		through, display.Seconds(typical), display.Seconds(limit))
+}
+
+// slowReads is typicalIfSlow for a member's reads, if they are still slow. An outage or one long stall
+// also raises the median, and for minutes after its end.
+func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, slow bool) {
+	if lastReads, known := s.LastReads[member]; known {
+		if _, stillSlow := typicalIfSlow(lastReads, limit); !stillSlow {
+			return 0, false
+		}
+	}
+	return typicalIfSlow(s.Reads[member], limit)
 }
 
 // typicalIfSlow returns a latency that at least half of the samples reach, if that is far above

@@ -50,7 +50,7 @@ type Memory struct {
 	changes     ring[cluster.Change]
 	points      deltaRing
 	lastPointAt time.Time // start of the round of the newest point
-	taken       int       // total number of points taken
+	estimatedAt time.Time // of the point at which growth was last estimated
 	members     lruMap[cluster.ID, memberState]
 	rejected    lruMap[string, map[string]uint64] // by member label, then field
 	epoch       time.Time                         // time of the first sample; the others are relative to it
@@ -195,10 +195,11 @@ func slimList(list []cluster.ListedMember) []cluster.ListedMember {
 
 // Summary is the part of the history that a scrape needs. It is immutable.
 type Summary struct {
-	Track    cluster.Track
-	Growth   map[cluster.ID]cluster.Growth // only members whose growth is known
-	Latency  []Latency                     // only windows with samples; sorted
-	Rejected []Rejected                    // sorted
+	Track     cluster.Track
+	Growth    map[cluster.ID]cluster.Growth // only members that have been observed for cluster.GrowthMinSpan
+	AnyGrowth map[cluster.ID]cluster.Growth // also from a shorter observation
+	Latency   []Latency                     // only windows with samples; sorted
+	Rejected  []Rejected                    // sorted
 }
 
 // Rejected counts responses of a member in which a field had an impossible value.
@@ -213,9 +214,13 @@ type Rejected struct {
 func (m *Memory) Summary(now time.Time) Summary {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := Summary{Track: m.track, Growth: map[cluster.ID]cluster.Growth{}, Latency: m.latencies(now)}
+	s := Summary{Track: m.track, Growth: map[cluster.ID]cluster.Growth{}, AnyGrowth: map[cluster.ID]cluster.Growth{}, Latency: m.latencies(now)}
 	for id, h := range m.members.entries {
-		if g, known := h.value.growth.Get(); known {
+		g, known := h.value.growth.Get()
+		if known {
+			s.AnyGrowth[id] = g
+		}
+		if known && g.Over >= cluster.GrowthMinSpan {
 			s.Growth[id] = g
 		}
 	}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"math"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -54,7 +55,7 @@ var Metrics = [NumMetrics]struct {
 	},
 	RTT: {
 		Column: "rtt", Worst: Max, Metric: "etcd_monitor_member_rtt_seconds", Scale: 1e6, resolution: 1,
-		of: func(s source) number { return number{V: s.status.Took.Microseconds(), OK: s.Status != nil} },
+		of: func(s source) number { return cluster.Map(s.RoundTrip(), time.Duration.Microseconds) },
 	},
 	Fsync: {
 		Column: "fsync", Worst: Max, Metric: "etcd_monitor_member_wal_fsync_duration_seconds_bucket", Scale: 1e6, resolution: 1,

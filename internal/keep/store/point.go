@@ -26,10 +26,9 @@ func (p *Point) All() []MemberPoint {
 	return append([]MemberPoint{{Values: p.Values}}, p.Members...)
 }
 
-// The growth of a member is estimated again when one in growthDivisor of all points is new: it takes
-// a millisecond, and fewer barely move a median. But that is after at least minGrowthInterval points, and
-// after at most maxGrowthInterval, so that a long history does not keep an old estimate for hours.
-const growthDivisor, minGrowthInterval, maxGrowthInterval = 50, 6, 20
+// growthInterval is how often growth is estimated again. That reads the whole history, which is too
+// much work for every point.
+const growthInterval = 25 * time.Second
 
 // Point takes a point from the latest verdict and the recent disk latencies, and
 // returns it. It returns false if there has been no round since the last point.
@@ -45,36 +44,36 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 	before, rows := m.points.newest.rows, pack(pointOf(v, disks))
 	m.points.push(v.Start, rows)
 	m.lastPointAt = v.Start
-	m.taken++
 
-	var due []cluster.ID
-	interval := min(max(minGrowthInterval, m.points.n/growthDivisor), maxGrowthInterval)
-	for i, r := range rows[1:] {
-		if s := m.members.get(r.id); s != nil && (!s.growth.OK || r.shrunkSince(before) || (m.taken+i)%interval == 0) {
-			due = append(due, r.id)
-		}
+	members := rows[1:]
+	startsOver := func(r row) bool { return r.shrunkSince(before) || m.growthIsNew(r) }
+	if v.Start.Sub(m.estimatedAt) >= growthInterval || slices.ContainsFunc(members, startsOver) {
+		m.estimateGrowth(members)
+		m.estimatedAt = v.Start
 	}
-	m.estimateGrowth(due)
 	return unpack(v.Start, rows), true
 }
 
-// shrunkSince reports whether the member's database became smaller. Its growth estimate then
-// starts over.
+// shrunkSince reports whether the member's database became smaller. It may have, if its size was unknown.
 func (r row) shrunkSince(before []row) bool {
-	return slices.ContainsFunc(before, func(was row) bool {
-		return was.id == r.id && was.packed[Size] != unknown && r.packed[Size] < was.packed[Size]
-	})
+	return slices.ContainsFunc(before, func(was row) bool { return was.id == r.id && r.packed[Size] < was.packed[Size] })
 }
 
-// estimateGrowth updates the growth of members that are in m.members.
-func (m *Memory) estimateGrowth(members []cluster.ID) {
-	if len(members) == 0 {
-		return
-	}
+// growthIsNew reports whether a member answers, but has not been observed for long.
+func (m *Memory) growthIsNew(r row) bool {
+	s := m.members.get(r.id)
+	return s != nil && r.packed[Size] != unknown && s.growth.Or(cluster.Growth{}).Over < cluster.GrowthMinSpan
+}
+
+// estimateGrowth updates the growth of the members.
+func (m *Memory) estimateGrowth(members []row) {
 	sizes := make(map[cluster.ID][]cluster.SizePoint, len(members))
-	for _, id := range members {
-		sizes[id] = make([]cluster.SizePoint, 0, m.points.n)
+	for _, r := range members {
+		if m.members.get(r.id) != nil {
+			sizes[r.id] = make([]cluster.SizePoint, 0, m.points.n)
+		}
 	}
+
 	for at, rows := range m.points.all {
 		for _, r := range rows {
 			if list, ok := sizes[r.id]; ok && r.packed[Size] != unknown && r.packed[InUse] != unknown {
@@ -82,6 +81,7 @@ func (m *Memory) estimateGrowth(members []cluster.ID) {
 			}
 		}
 	}
+
 	for id, list := range sizes {
 		m.members.get(id).growth = cluster.GrowthOf(list)
 	}

@@ -99,7 +99,7 @@ func TestGrowth(t *testing.T) {
 	}
 	grow(m, 60, 300, func(s int) int64 { return int64(s) * mib })
 	g := m.Summary(at(300)).Growth
-	if want := map[cluster.ID]cluster.Growth{1: {Size: mib, Over: 290 * time.Second}}; !reflect.DeepEqual(g, want) {
+	if want := map[cluster.ID]cluster.Growth{1: {Size: mib, Over: 2 * time.Minute}}; !reflect.DeepEqual(g, want) {
 		t.Errorf("growth %v, want %v", g, want)
 	}
 
@@ -113,8 +113,7 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// A change in growth is noticed within minGrowthInterval points.
-func TestGrowthIsJudgedInTurns(t *testing.T) {
+func TestGrowthOfAShortHistory(t *testing.T) {
 	m := New(Options{Points: 20})
 	size := int64(0)
 	for s := range 200 {
@@ -137,21 +136,18 @@ func TestGrowthIsJudgedInTurns(t *testing.T) {
 	}
 }
 
-// While a long history fills, no member's estimate is left behind.
+// However long the history is, a flood shows within three minutes.
 func TestGrowthOfALongHistoryIsRecent(t *testing.T) {
+	const quiet, rate = 20_000, 1 << 20
 	m := New(Options{Points: 8640})
-	for s := 0; s < 30_000; s += 10 {
-		v := verdict(at(s), 2, 1, 2, 3)
-		for i := range v.Members {
-			v.Members[i].Status.DBSize = cluster.Known(int64(s) * 4096)
-		}
+	for s := 0; s <= quiet+180; s += 10 {
+		v := verdict(at(s), 2, 1)
+		v.Members[0].Status.DBSize = cluster.Known(int64(max(s-quiet, 0)) * rate)
 		m.Record(v)
 		m.Point(nil)
-		for id, g := range m.Summary(at(s)).Growth {
-			if age := at(s).Sub(t0) - g.Over; age > 400*time.Second {
-				t.Fatalf("after %d s, the estimate for member %v is %v old", s, id, age)
-			}
-		}
+	}
+	if g := m.Summary(at(quiet + 180)).Growth[1]; g.Size != rate || g.Burst {
+		t.Errorf("growth %+v, want %d", g, rate)
 	}
 }
 

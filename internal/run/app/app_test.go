@@ -91,7 +91,7 @@ func onNetwork(t *testing.T, o *Options) {
 }
 
 // startWithDefaults is start with the settings of a user who has configured only the endpoints.
-func startWithDefaults(t *testing.T, endpoints []string) *scraped {
+func startWithDefaults(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "config.yml")
 	write(t, path, "clusters: [{name: test, endpoints: ["+strings.Join(endpoints, ", ")+"]}]")
@@ -100,6 +100,9 @@ func startWithDefaults(t *testing.T, endpoints []string) *scraped {
 
 	return start(t, nil, func(o *Options) {
 		o.Settings, o.File, o.API = SettingsOf(file, map[string]bool{"digest": true}), file, file.API()
+		for _, f := range alter {
+			f(o)
+		}
 	})
 }
 

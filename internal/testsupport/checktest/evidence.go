@@ -64,7 +64,7 @@ func unconfirmedRevision() Cluster {
 // Grows lets the database of a member grow.
 func Grows(member cluster.ID, bytesPerSecond float64) func(*fleet.View) {
 	return func(v *fleet.View) {
-		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond}}
+		v.Growth = map[cluster.ID]cluster.Growth{member: {Size: bytesPerSecond, InUse: bytesPerSecond, Over: 2 * time.Minute}}
 	}
 }
 

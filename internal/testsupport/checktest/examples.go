@@ -75,6 +75,7 @@ var Examples = []Example{
 	{check.DatabaseTooLarge, Of(Well, Holds(0.6*GiB), Well).Limit(config.ThresholdMaxDBSize, GiB/2), "exceeds the limit of 512.0 MiB"},
 	{check.DatabaseNearQuota, Of(Well, Holds(0.85*GiB), Well), "The database of member m2 uses 85% of its quota of 1.0 GiB."},
 	{check.DatabaseFillingUp, Of(Well, Holds(GiB/2), Well).With(Grows(2, GiB/7200.0)), "will reach its quota in 60 minutes"},
+	{check.DatabaseGrowing, Of(Well, Holds(GiB/4), Well).With(Grows(2, GiB/800.0)), "it reaches its quota in 10 minutes"},
 	{check.CompactionStopped, Compacted(3 * time.Hour), "Kubernetes has stopped compacting the cluster"},
 	{check.NeverCompacted, Of(atRevision(50000)).Metrics(1, values{cluster.DigestCompactRevision: -1}), "None of the 50000 revisions"},
 

@@ -692,7 +692,11 @@ groups:
           )
       - alert: EtcdDatabaseFillingUp
         expr: |-
-          round(etcd_monitor:db_filling_seconds, 60)
+          round(
+            min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+            and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds
+            or max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_filling_seconds)
+          , 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
@@ -864,7 +868,12 @@ groups:
     rules:
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: |-
-          histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[5m]))) or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+          histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (
+            rate(etcd_monitor_probe_duration_seconds_bucket[5m])
+            or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
+          )) >= 0 or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (
+            rate(etcd_monitor_probe_wait_seconds[5m]) or rate(etcd_monitor_probe_duration_seconds[5m])
+          ))
       - record: etcd_monitor:probes_answered:rate5m
         expr: |-
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_count[5m])) or sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
@@ -928,6 +937,8 @@ groups:
           etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member, op«keep:, LABEL») (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+            or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
+            and etcd_monitor:probes_failed:rate5m > 0
           ) unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
         for: 5m
         keep_firing_for: 3m

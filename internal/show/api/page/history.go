@@ -27,7 +27,7 @@ const (
 
 // trendsOf draws the recent response times of each member, as SVG paths. All use
 // the same scale, so that a slow member stands out. Each step shows the slowest
-// response; a step without a response leaves a gap in the line.
+// response; a step without a response or a timeout leaves a gap in the line.
 func trendsOf(points []store.Point) map[cluster.ID]string {
 	trends := map[cluster.ID]string{}
 	if len(points) == 0 {

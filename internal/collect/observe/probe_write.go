@@ -1,0 +1,81 @@
+package observe
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// writer is the write probe. It always writes the same key, under a lease that
+// deletes the key if we are gone.
+type writer struct {
+	c       *Observer
+	key     string
+	lease   atomic.Int64
+	renewed atomic.Pointer[time.Time] // with its monotonic reading, so clock changes do not matter; nil before the first
+}
+
+const leaseTTL = 60 * time.Second
+
+// put makes the request of a write probe, and returns how long it took. The grant of a lease is a
+// write too, and may be the one that meets a stall, so the slower of the two counts.
+func (w *writer) put(ctx context.Context, e *endpoint) (time.Duration, error) {
+	start := time.Now()
+	if err := w.renew(ctx, e); err != nil {
+		return time.Since(start), err
+	}
+	grant := time.Since(start)
+
+	err := e.Call(ctx, func(ctx context.Context) error {
+		start = time.Now()
+		return etcd.Identified(e.KV.Put(ctx, &pb.PutRequest{
+			Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
+		}))
+	})
+	return max(grant, time.Since(start)), err
+}
+
+// renew takes a new lease once half the TTL of the old one has passed. The next
+// write attaches the key to it, and the old one expires with no keys.
+func (w *writer) renew(ctx context.Context, e *endpoint) error {
+	if at := w.renewed.Load(); at != nil && time.Since(*at) < leaseTTL/2 {
+		return nil
+	}
+	resp, err := etcd.Ask(ctx, e.Conn, e.Lease.LeaseGrant, &pb.LeaseGrantRequest{TTL: int64(leaseTTL.Seconds())})
+	if err = etcd.Identified(resp, err); err != nil { // without a lease, the key would stay forever
+		return err
+	}
+	w.lease.Store(resp.GetID())
+	w.renewed.Store(new(time.Now()))
+	return nil
+}
+
+// cleanUp revokes the lease, which deletes the key. If that fails, the lease
+// expires by itself.
+func (w *writer) cleanUp() {
+	id := w.lease.Load()
+	if id == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.c.ctx), w.c.opts.LocalTimeout)
+	defer cancel()
+	var last *cluster.Failure
+	for _, e := range w.c.targets() {
+		start := time.Now()
+		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
+		if err == nil {
+			return
+		}
+		last = e.Failure(err, start)
+	}
+
+	if last != nil {
+		w.c.opts.Logger.Warn("the key of the write probe stays until its lease expires",
+			"cluster", w.c.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
+	}
+}
