@@ -18,6 +18,10 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 	for _, m := range v.Members {
 		r := MemberReport{Member: m.Label, Leader: m.ID == v.Leader.Leader}
 		r.DBSizeBytes = m.DBSize().Ptr()
+		if m.Status != nil {
+			r.Version = m.Status.Version
+		}
+
 		a, okBefore := before[m.ID]
 		b, okAfter := after[m.ID]
 		if okBefore && okAfter {

@@ -279,6 +279,8 @@ type ClientReport struct {
 	// HostBusy is the fraction of this host's CPU in use, by any process.
 	HostBusy *float64 `json:"host_busy_ratio"`
 	SameHost bool     `json:"same_host"`
+	// Login is whether a password or a token was used. It is nil in reports up to 1.2.0.
+	Login *bool `json:"login,omitempty"`
 }
 
 // MemberReport describes one member during the measurement. Values that the
@@ -298,6 +300,8 @@ type MemberReport struct {
 	FailedProposal *float64 `json:"proposals_failed"`
 	SlowApplies    *float64 `json:"slow_applies"`
 	DBSizeBytes    *int64   `json:"db_size_bytes"` // at the end
+	// Version is the version of etcd at the end, or empty if it is unknown.
+	Version string `json:"version,omitempty"`
 }
 
 // totals is the sum of all recorders of a phase.

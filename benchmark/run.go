@@ -158,7 +158,7 @@ func (r *run) measure() (Report, error) {
 func (r *run) serverReport(members []MemberReport, o phaseResult) ServerReport {
 	s := ServerReport{
 		Members: members, LeaderChanges: r.observer.leaderChanges(),
-		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: o.hostBusy},
+		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: o.hostBusy, Login: new(r.c.Cluster.Auth.Enabled())},
 	}
 	s.Reconnects, s.Moves = int(r.losses.Load()), int(r.moves.Load())
 	s.Client.SameHost = len(o.recorders) > 0 && !slices.ContainsFunc(o.recorders, (*recorder).remote)
