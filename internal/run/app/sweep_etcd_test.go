@@ -132,13 +132,13 @@ func sweepBackgroundRows() []sweepRow {
 		told:   sweepTexts{"metrics": `etcd_monitor_probe_duration_seconds_count\{.*op="read_serializable"\} [1-9]`},
 		faults: rpcFaults(failingProbe("read_serializable")),
 	}, {
-		kind: "KV/Put", sites: []string{"internal/collect/observe/probes.go KV.Put"},
+		kind: "KV/Put", sites: []string{"internal/collect/observe/probe_write.go KV.Put"},
 		setUp: writing, told: written, faults: rpcFaults(blindFor("write_probe")),
 	}, {
-		kind: "Lease/LeaseGrant", sites: []string{"internal/collect/observe/probes.go Lease.LeaseGrant"},
+		kind: "Lease/LeaseGrant", sites: []string{"internal/collect/observe/probe_write.go Lease.LeaseGrant"},
 		setUp: writing, told: written, faults: rpcFaults(blindFor("write_probe")),
 	}, {
-		kind: "Lease/LeaseRevoke", sites: []string{"internal/collect/observe/probes.go Lease.LeaseRevoke"},
+		kind: "Lease/LeaseRevoke", sites: []string{"internal/collect/observe/probe_write.go Lease.LeaseRevoke"},
 		setUp: writing, act: stopAfterWrite, told: sweepTexts{"answer": "^the key is deleted"},
 		faults: rpcFaults(func(reason string) sweepTexts {
 			return sweepTexts{"answer": `level=WARN msg="the key of the write probe stays.* reason=` + reason}

@@ -59,7 +59,7 @@ func TestRequestsOfMonitoring(t *testing.T) {
 		}
 		want := map[string]int{
 			"Maintenance/Status": 3 * scrapes, "Cluster/MemberList": scrapes, "GET /metrics": 3 * 6,
-			"KV/Range": 3 * 2 * 60, // Two probes a second; the read of a round replaces one.
+			"KV/Range": 3 * (2*60 + scrapes), // Each member gets two probes a second.
 		}
 		if !maps.Equal(got, want) {
 			t.Errorf("requests %v, want %v", got, want)
