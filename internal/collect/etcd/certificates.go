@@ -186,8 +186,11 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
 		last := certs.byEndpoint[a.URL]
-		current := last.at.After(certs.expired) && last.fresh(time.Now())
-		return !Secure(a.URL) || a.Peer && current
+		current := time.Since(last.at) < time.Minute // The check of new connections has just seen it.
+		if a.Peer {
+			current = last.fresh(time.Now())
+		}
+		return !Secure(a.URL) || current && last.at.After(certs.expired)
 	})
 	d.background.Go(func() {
 		for _, a := range addresses {
