@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,7 +135,7 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 		return cli.Fail(stderr, err)
 	}
 	if err != nil {
-		return cli.Fail(stderr, cli.UsageError(cli.Suggest(app, err)))
+		return cli.Fail(stderr, cli.UsageError(cmp.Or(etcdToolError(args), cli.Suggest(app, err))))
 	}
 
 	for _, v := range verbs {

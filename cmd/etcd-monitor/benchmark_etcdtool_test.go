@@ -1,0 +1,41 @@
+package main
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+func TestCommandLinesOfEtcdsBenchmarkTool(t *testing.T) {
+	for line, foreign := range map[string]string{
+		"put --conns=100 --clients=1000 --total=100000 --val-size=256": "put, --conns, --total, --val-size:",
+		"--target-leader --conns 1 --clients 1 put --sequential-keys":  "--conns, put, --sequential-keys:",
+		"range foo --consistency=s --user=root:secret":                 "--consistency, --user:",
+		"write --conections=3": "",
+	} {
+		var out strings.Builder
+		code := runContext(t.Context(), strings.Fields("benchmark "+line), &out, &out)
+
+		leadsToTable := strings.Contains(out.String(), equivalentsPage)
+		if code != cli.ExitUsage || leadsToTable != (foreign != "") || !strings.Contains(out.String(), foreign) {
+			t.Errorf("%s: exit code %d, and %s", line, code, out.String())
+		}
+	}
+}
+
+func TestEquivalentsAreComplete(t *testing.T) {
+	page, err := os.ReadFile("../../docs/" + equivalentsPage)
+	etcdtest.OK(t, err)
+
+	words := regexp.MustCompile(`[a-z-]+`).FindAllString(string(page), -1)
+	for _, word := range slices.Concat(etcdToolCommands, etcdToolFlags) {
+		if !slices.Contains(words, word) {
+			t.Errorf("%s does not mention %s", equivalentsPage, word)
+		}
+	}
+}
