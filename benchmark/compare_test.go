@@ -1,15 +1,21 @@
 package benchmark
 
 import (
+	"bytes"
 	"math"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
 func TestCompare(t *testing.T) {
 	run := func(rate, p99, noise float64) Report {
-		r := Report{Type: Write, Duration: 30, Engine: "h2"}
+		r := Report{Type: Write, Duration: 30, Engine: "h2", Throughput: rate, Latency: Distribution{P50: new(p99 / 3), P99: &p99}}
 		rng := rand.New(rand.NewPCG(uint64(rate), 5))
 		for i := range 30 {
 			x := 1 + noise*rng.NormFloat64()
@@ -55,6 +61,112 @@ func TestCompare(t *testing.T) {
 	for freedom, want := range map[float64]float64{4: 2.776, 10: 2.228, 30: 2.042, 1000: 1.962} {
 		if got := student95(freedom); math.Abs(got-want) > 0.03 {
 			t.Errorf("Student, %g degrees of freedom: %.3f, want %.3f", freedom, got, want)
+		}
+	}
+}
+
+// steadyReport returns a run of a minute without any noise.
+func steadyReport() Report {
+	r := Report{
+		Type: Write, Duration: 60, Throughput: 1000, MaxErrors: 0.01,
+		Operations: Operations{Succeeded: 60_000},
+		Latency:    Distribution{P50: new(0.002), P99: new(0.005)},
+		Endpoints:  []EndpointReport{{Endpoint: "http://a:2379"}},
+		Server: ServerReport{
+			Members: []MemberReport{{Member: "a", Version: "3.5.0"}},
+			Client:  ClientReport{Cores: 2, Login: new(false)},
+		},
+	}
+	for i := range 60 {
+		r.Series = append(r.Series, Point{At: float64(i), Seconds: 1, Ops: 1000, P50: new(0.002), P99: new(0.005), Max: 0.01})
+	}
+	return r
+}
+
+func TestCompareAnswers(t *testing.T) {
+	const (
+		worse = "result: WORSE"
+		fine  = "result: not worse"
+		noisy = "result: too noisy to tell"
+	)
+	slowEnd := func(seconds int, latency float64) func(*Report) {
+		return func(r *Report) {
+			r.Latency.P99 = new(latency / 2)
+			for i := 60 - seconds; i < 60; i++ {
+				r.Series[i].P99, r.Series[i].Max = &latency, latency
+			}
+		}
+	}
+	timeouts := func(seconds int) func(*Report) {
+		return func(r *Report) {
+			r.Throughput *= 1 - float64(seconds)/60
+			for i := range seconds {
+				r.Series[i] = Point{At: float64(i), Seconds: 1, Errors: 1}
+			}
+		}
+	}
+
+	for name, test := range map[string]struct {
+		change func(*Report)
+		both   bool // the change applies to the first run too
+		want   string
+	}{
+		"a brief pause":         {change: slowEnd(1, 0.3), want: noisy},
+		"a stall at the end":    {change: slowEnd(1, 1.5), want: worse},
+		"a stall in both":       {change: slowEnd(1, 6), both: true, want: fine},
+		"a slow period":         {change: slowEnd(6, 0.04), want: worse},
+		"a stall with timeouts": {change: timeouts(6), want: worse},
+		"no success":            {change: timeouts(60), want: worse},
+		"no success in both":    {change: timeouts(60), both: true, want: noisy},
+		"no p99":                {change: func(r *Report) { r.Latency.P99 = nil }, want: noisy},
+		"one error":             {change: func(r *Report) { r.Operations.Failed = 1 }, want: fine},
+		"many errors":           {change: func(r *Report) { r.Operations.Failed = 2000 }, want: worse},
+		"many errors in both":   {change: func(r *Report) { r.Operations.Failed = 2000 }, both: true, want: noisy},
+		"tolerated errors":      {change: func(r *Report) { r.Operations.Failed, r.MaxErrors = 2000, 1 }, want: noisy},
+		"missing events":        {change: func(r *Report) { r.Deliveries = &Deliveries{Missing: 9} }, want: noisy},
+		"aborted":               {change: func(r *Report) { r.Stopped = "no quorum" }, want: worse},
+		"both aborted":          {change: func(r *Report) { r.Stopped = "no quorum" }, both: true, want: noisy},
+		"interrupted":           {change: func(r *Report) { r.Interrupted = true }, want: noisy},
+		"contention":            {change: func(r *Report) { r.Server.Client.HostBusy = new(0.99) }, want: noisy},
+		"busy host":             {change: func(r *Report) { r.Server.Client.HostBusy = new(0.99) }, want: "second run: the host's CPU was 99 % busy"},
+		"election":              {change: func(r *Report) { r.Server.LeaderChanges = 1 }, both: true, want: "first run: leader changes: 1"},
+		"version":               {change: func(r *Report) { r.Server.Members[0].Version = "3.6.0" }, want: "different etcd version: 3.5.0, then 3.6.0"},
+		"members":               {change: func(r *Report) { r.Server.Members[0].Member = "b" }, want: "different members: a, then b"},
+		"TLS":                   {change: func(r *Report) { r.Endpoints[0].Endpoint = "https://a:2379" }, want: "different TLS: no, then yes"},
+		"login":                 {change: func(r *Report) { r.Server.Client.Login = new(true) }, want: "different login: no, then yes"},
+		"unknown login":         {change: func(r *Report) { r.Server.Client.Login = nil }, want: "\nlogin: no, then unknown"},
+	} {
+		before, after := steadyReport(), steadyReport()
+		test.change(&after)
+		if test.both {
+			test.change(&before)
+		}
+
+		c, text := compared(t, before, after)
+		if !strings.Contains(text, test.want) {
+			t.Errorf("%s: want %q:\n%s", name, test.want, text)
+		}
+		if len(c.Difference) > 0 {
+			t.Errorf("%s: the command would reject the pair: %v", name, c.Difference)
+		}
+	}
+}
+
+func TestCompareReleasedReports(t *testing.T) {
+	files, err := filepath.Glob(filepath.Join(promise.Dir(t), "released", "*", "benchmark-result.json"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no reports: %v", err)
+	}
+	for _, file := range files {
+		raw, err := os.ReadFile(file)
+		etcdtest.OK(t, err)
+		stored, err := ReadReport(bytes.NewReader(raw))
+		etcdtest.OK(t, err)
+
+		current := stored
+		current.Server = steadyReport().Server
+		if c, text := compared(t, stored, current); c.Regressed() || len(c.Difference) > 0 {
+			t.Errorf("%s:\n%s", file, text)
 		}
 	}
 }

@@ -154,7 +154,7 @@ func TestBenchmarkInterrupted(t *testing.T) {
 func TestBenchmarkCompare(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, engine string, rate int64) string {
-		r := benchmark.Report{Schema: benchmark.Schema, Type: benchmark.Write, Duration: 20, Engine: engine}
+		r := benchmark.Report{Schema: benchmark.Schema, Type: benchmark.Write, Duration: 20, Engine: engine, Throughput: float64(rate)}
 		for i := range 20 {
 			r.Series = append(r.Series, benchmark.Point{At: float64(i), Seconds: 1, Ops: rate + int64(i%3)})
 		}

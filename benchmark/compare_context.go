@@ -1,0 +1,148 @@
+package benchmark
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// differences lists the settings in which two runs differ.
+func differences(a, b Report) []string {
+	var out []string
+	x, errX := asMap(a.Settings)
+	y, errY := asMap(b.Settings)
+	if errors.Join(errX, errY) != nil {
+		return nil
+	}
+
+	x["engine"], y["engine"] = a.Engine, b.Engine
+	all := maps.Clone(x)
+	maps.Copy(all, y)
+
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if fmt.Sprint(x[name]) != fmt.Sprint(y[name]) {
+			out = append(out, fmt.Sprintf("%s: %v, then %v", name, cmp.Or(x[name], "none"), cmp.Or(y[name], "none")))
+		}
+	}
+	return out
+}
+
+func asMap(v any) (map[string]any, error) {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	m := map[string]any{}
+	return m, json.Unmarshal(raw, &m)
+}
+
+// environmentChanges lists what differs or is unknown, apart from the settings. Such a
+// change is often the reason for a comparison, so it does not prevent one.
+func environmentChanges(before, after Report) []string {
+	a, b := environmentOf(before), environmentOf(after)
+	var out []string
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		x, y := a[name], b[name]
+		switch {
+		case x == "" || y == "":
+			out = append(out, fmt.Sprintf("%s: %s, then %s", name, cmp.Or(x, "unknown"), cmp.Or(y, "unknown")))
+		case x != y:
+			out = append(out, fmt.Sprintf("different %s: %s, then %s", name, x, y))
+		}
+	}
+	return out
+}
+
+// environmentOf returns the conditions of a run by name. Unknown ones are empty.
+func environmentOf(r Report) map[string]string {
+	yesNo := map[bool]string{true: "yes", false: "no"}
+
+	var members, versions, leaders, endpoints, secure []string
+	for _, m := range r.Server.Members {
+		members = append(members, m.Member)
+		if m.Version != "" {
+			versions = append(versions, m.Version)
+		}
+		if m.Leader {
+			leaders = append(leaders, m.Member)
+		}
+	}
+	for _, e := range r.Endpoints {
+		endpoints = append(endpoints, e.Endpoint)
+		secure = append(secure, yesNo[etcd.Secure(e.Endpoint)])
+	}
+
+	var login, cores string
+	client := r.Server.Client
+	if client.Login != nil {
+		login = yesNo[*client.Login]
+	}
+	if client.Cores > 0 {
+		cores = fmt.Sprint(client.Cores)
+	}
+
+	return map[string]string{
+		"cluster":      r.Cluster,
+		"members":      joinDistinct(members),
+		"etcd version": joinDistinct(versions),
+		"leader":       joinDistinct(leaders),
+		"endpoints":    joinDistinct(endpoints),
+		"TLS":          joinDistinct(secure),
+		"login":        login,
+		"client cores": cores,
+	}
+}
+
+func joinDistinct(words []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(words))), " and ")
+}
+
+// runFlaws lists the reasons why the figures of a run cannot rule out a regression.
+func runFlaws(r Report) []string {
+	var out []string
+	if r.Stopped != "" || r.Interrupted {
+		out = append(out, "incomplete: "+cmp.Or(r.Stopped, "interrupted"))
+	}
+	if rate := r.Operations.ErrorRate(); rate > manyErrors || r.TooManyErrors() {
+		out = append(out, formatValue("errors", rate)+" of the operations failed")
+	}
+	if d := r.Deliveries; d != nil && d.Missing+d.Overtaken > 0 {
+		out = append(out, display.Count(d.Missing+d.Overtaken, "event")+" missing or too late to measure")
+	}
+	return out
+}
+
+// runWarnings repeats the warnings in the report of the first or the second run.
+func runWarnings(which string, r Report) []string {
+	out := runFlaws(r)
+	if busy := r.Server.Client.HostBusy; valueOf(busy) > busyHost {
+		out = append(out, "the host's CPU was "+percent(busy)+" busy, so other programs may have delayed the run")
+	}
+	if b := r.Bottleneck; !slices.Contains([]string{"", "none", "unknown"}, b.What) {
+		out = append(out, "bottleneck: "+b.What+": "+strings.Join(b.Evidence, "; "))
+	}
+	if n := r.Server.LeaderChanges; n > 0 {
+		out = append(out, fmt.Sprintf("leader changes: %d", n))
+	}
+	if n := r.Server.Reconnects; n > 0 {
+		out = append(out, fmt.Sprintf("connections lost and reopened: %d", n))
+	}
+	if r.Missed() {
+		out = append(out, "an SLO was not met")
+	}
+	if r.Leftover != "" {
+		out = append(out, "not cleaned up: "+r.Leftover)
+	}
+
+	for i, warning := range out {
+		out[i] = which + " run: " + warning
+	}
+	return out
+}

@@ -1,0 +1,81 @@
+package benchmark
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"math"
+	"strings"
+)
+
+// WriteText prints a comparison as text.
+func (c Comparison) WriteText(w io.Writer) error {
+	t := textWriter{bufio.NewWriter(w)}
+	for _, d := range c.Difference {
+		t.line("different %s", d)
+	}
+	for _, e := range c.environment {
+		t.line("%s", e)
+	}
+	for _, warning := range c.warnings {
+		t.line("warning: %s", strings.ReplaceAll(warning, "\n", "\n  "))
+	}
+
+	var rows [][]string
+	for _, f := range c.Figures {
+		rows = append(rows, []string{f.Name, f.format(f.Before), f.format(f.After), change(f.Change), f.interval(), f.verdict()})
+	}
+	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
+
+	t.line("")
+	t.line("result: %s", c.result())
+	return t.Flush()
+}
+
+func (c Comparison) result() string {
+	switch {
+	case c.aborted:
+		return "WORSE: the second run was aborted"
+	case c.Regressed():
+		return "WORSE"
+	case c.flawed:
+		return "too noisy to tell: a run is incomplete or had many errors; repeat it"
+	case c.Inconclusive():
+		return "too noisy to tell: repeat both runs with a longer --duration, on an idle host"
+	}
+	return "not worse"
+}
+
+func (f FigureChange) format(value float64) string {
+	switch {
+	case math.IsNaN(value):
+		return "unknown"
+	case f.Name == "stalled":
+		return fmt.Sprintf("%.1f %%", 100*value)
+	}
+	return formatValue(f.Name, value)
+}
+
+func change(fraction float64) string {
+	if math.IsNaN(fraction) {
+		return "-"
+	}
+	return fmt.Sprintf("%+.1f %%", 100*fraction)
+}
+
+func (f FigureChange) interval() string {
+	if math.IsNaN(f.Low) {
+		return "-"
+	}
+	return change(f.Low) + " to " + change(f.High)
+}
+
+func (f FigureChange) verdict() string {
+	switch {
+	case f.Worse:
+		return "WORSE"
+	case f.undecided:
+		return "undecided"
+	}
+	return ""
+}
