@@ -51,7 +51,7 @@ func TestManualExitCodes(t *testing.T) {
 
 	manualSays(t, "ctl.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
 	manualSays(t, "ctl.md", fmt.Sprintf("%d if there was not enough space to test it", ctl.ExitUntested))
-	manualSays(t, "benchmarking.md", fmt.Sprintf("The exit code is %d if one of them is worse", exitMissed))
+	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitMissed))
 }
 
 // TestManualErrors brings about the errors and warnings that configuration.md and
