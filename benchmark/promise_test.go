@@ -16,7 +16,7 @@ import (
 // TestPromise: programs read the report, and rules and dashboards what is pushed.
 func TestPromise(t *testing.T) {
 	results := promise.Offer{}
-	for _, m := range slices.Concat(outcomeMetrics(false, time.Time{}, 0), resultMetrics(Report{})) {
+	for _, m := range slices.Concat(outcomeMetrics(OutcomeFailed, time.Time{}, 0), resultMetrics(Report{})) {
 		results.Add(m.name, strings.TrimSpace("gauge "+m.label))
 	}
 	results.AddJSON("report", Report{})

@@ -38,34 +38,92 @@ func GatewayOf(p config.Pushgateway) Gateway {
 // DefaultJob is the label job of the results.
 const DefaultJob = "etcd-monitor-benchmark"
 
-// intervalMetric has the planned interval between runs.
-const intervalMetric = "etcd_monitor_benchmark_expected_interval_seconds"
+// These metrics can outlast the run that pushed them.
+const (
+	intervalMetric    = "etcd_monitor_benchmark_expected_interval_seconds"
+	lastSuccessMetric = "etcd_monitor_benchmark_last_success_timestamp_seconds"
+	sloMetMetric      = "etcd_monitor_benchmark_slo_met"
+	sloTargetMetric   = "etcd_monitor_benchmark_slo_target"
+)
 
-// Push replaces the results of the same cluster and type. For a run that failed
-// or was cut short, it pushes only that fact: the last successful results stay,
-// with a metric that shows that they are older. A run without an interval keeps that of the
-// scheduled runs.
+// Push pushes the outcome of a run to the group of its cluster and type. The figures of a complete
+// run replace the earlier ones, which an incomplete run leaves in place. A report without an
+// outcome counts as failed unless success is set.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
+	r.Outcome = r.pushedOutcome(success)
 	to, group := g.pushgateway(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
-	at, interval := time.Now(), g.Interval
+	metrics := outcomeMetrics(r.Outcome, time.Now(), g.Interval)
 
-	// The push replaces all metrics of the group. A server that cannot list them, as one that
-	// only accepts pushes, must still get the results.
-	if success && interval <= 0 {
-		if seconds, err := to.Gauge(ctx, group, intervalMetric); err == nil {
-			interval = time.Duration(seconds * float64(time.Second))
+	send := to.Add
+	if !r.Outcome.incomplete() {
+		results, err := g.replacement(ctx, r, metrics)
+		metrics = results
+
+		// A server that cannot list its groups must still get the results. A failed run then
+		// only adds its own, so that the time of the last success stays.
+		if err == nil || r.Outcome.Successful() {
+			send = to.Replace
 		}
 	}
 
-	metrics, send := outcomeMetrics(success, at, interval), to.Add
-	if success {
-		metrics, send = append(metrics, resultMetrics(r)...), to.Replace
-	}
 	gauges, err := gatherer(metrics)
 	if err != nil {
 		return fmt.Errorf("pushgateway: %w", err)
 	}
 	return send(ctx, group, gauges)
+}
+
+// pushedOutcome returns the outcome, also of a report that was not concluded, or that the caller
+// declares a failure.
+func (r Report) pushedOutcome(success bool) Outcome {
+	outcome := OutcomePassed
+	if r.Missed() {
+		outcome = OutcomeMissed
+	}
+	outcome = cmp.Or(r.Outcome, outcome)
+
+	if outcome.Successful() && !success {
+		return OutcomeFailed
+	}
+	return outcome
+}
+
+// replacement returns all that the group has after a complete run: its outcome, its results, and
+// what must stay of earlier runs. If it returns an error, only the last of these is missing.
+func (g Gateway) replacement(ctx context.Context, r Report, outcome []metric) ([]metric, error) {
+	metrics := slices.Concat(outcome, resultMetrics(r))
+	judged := r.Outcome == OutcomePassed || r.Outcome == OutcomeMissed
+	if judged && g.Interval > 0 {
+		return metrics, nil
+	}
+
+	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
+	earlier, err := g.pushgateway().Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
+	if err != nil {
+		return metrics, err
+	}
+
+	// A missed objective stays until a run is judged, or its alert would be resolved.
+	stillMissed := map[string]bool{}
+	for _, s := range earlier[sloMetMetric] {
+		stillMissed[s.Labels["slo"]] = !judged && s.Value == 0
+	}
+
+	for _, m := range metrics {
+		for _, s := range earlier[m.name] {
+			slo := s.Labels["slo"]
+			_, replaced := m.values[slo]
+			if !replaced && (slo == "" || stillMissed[slo]) {
+				m.values[slo] = s.Value
+			}
+		}
+	}
+	return metrics, nil
+}
+
+// Destination returns the URL and the labels that the results of a cluster and type are pushed to.
+func (g Gateway) Destination(cluster, kind string) string {
+	return g.pushgateway().Destination(pushgateway.Group{Cluster: cluster, Type: kind})
 }
 
 // PushOther replaces the metrics of a cluster that are no results of a benchmark. They have a
@@ -101,19 +159,27 @@ type metric struct {
 type byLabel map[string]float64
 
 // outcomeMetrics are pushed for every run.
-func outcomeMetrics(success bool, at time.Time, interval time.Duration) []metric {
-	var planned byLabel
+func outcomeMetrics(outcome Outcome, at time.Time, interval time.Duration) []metric {
+	ended := single(float64(at.UnixMilli()) / 1000)
+	succeeded := byLabel{}
+	if outcome.Successful() {
+		succeeded = ended
+	}
+
+	planned := byLabel{}
 	if interval > 0 {
 		planned = single(interval.Seconds())
 	}
 	return []metric{
-		{name: "etcd_monitor_benchmark_last_run_success", help: "Whether the last run was successful.", values: single(toFloat(success))},
-		{name: "etcd_monitor_benchmark_last_run_timestamp_seconds", help: "When the last run ended.", values: single(float64(at.UnixMilli()) / 1000)},
+		{name: "etcd_monitor_benchmark_last_run_success", help: "Whether the last run was successful.", values: single(toFloat(outcome.Successful()))},
+		{name: "etcd_monitor_benchmark_last_run_timestamp_seconds", help: "When the last run ended.", values: ended},
+		{name: "etcd_monitor_benchmark_last_run_outcome", help: "How the last run ended.", label: "result", values: byLabel{string(outcome): 1}},
+		{name: lastSuccessMetric, help: "When the last successful run ended.", values: succeeded},
 		{name: intervalMetric, help: "Planned interval between runs.", values: planned},
 	}
 }
 
-// resultMetrics are pushed for successful runs.
+// resultMetrics are pushed for complete runs.
 func resultMetrics(r Report) []metric {
 	o := r.Operations
 	operations := byLabel{"success": float64(o.Succeeded), "failure": float64(o.Failed), "never_sent": float64(o.NeverSent)}
@@ -150,7 +216,7 @@ func resultMetrics(r Report) []metric {
 // MetricNames returns the names of all pushed metrics.
 func MetricNames() []string {
 	var names []string
-	for _, m := range slices.Concat(outcomeMetrics(false, time.Time{}, 0), resultMetrics(Report{})) {
+	for _, m := range slices.Concat(outcomeMetrics(OutcomeFailed, time.Time{}, 0), resultMetrics(Report{})) {
 		names = append(names, m.name)
 	}
 	return names

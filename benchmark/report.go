@@ -29,6 +29,9 @@ type Report struct {
 	Duration float64   `json:"duration_seconds"` // of the measurement only
 	Settings Settings  `json:"settings"`
 
+	Outcome Outcome `json:"outcome,omitempty"` // empty in reports of version 1.2.0 and earlier
+	Reason  string  `json:"reason,omitempty"`  // why the run did not pass
+
 	Interrupted bool   `json:"interrupted"`
 	Stopped     string `json:"stopped,omitempty"` // why the run ended early
 	Leftover    string `json:"leftover,omitempty"`

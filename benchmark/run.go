@@ -36,7 +36,8 @@ type run struct {
 // the run ends cleanly and is marked as interrupted.
 func Run(ctx context.Context, c Config) (Report, error) {
 	e, check := engineOf(c)
-	return execute(ctx, c, e, check)
+	report, err := execute(ctx, c, e, check)
+	return report.Conclude(ctx, err), err
 }
 
 // execute is Run with a given engine, which it checks first if check is set.

@@ -28,6 +28,11 @@ const precision = 0.1
 // including the error rate. The report is that of the best rate, or of the
 // lowest if none is good enough. It lists all rates that were tried.
 func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
+	report, err := s.run(ctx, c)
+	return report.Conclude(ctx, err), err
+}
+
+func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	asked := c.SLO
 	switch {
 	case asked.P99Seconds == 0 && !asked.AskErrorRate:
@@ -54,7 +59,7 @@ func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
 			return best, fmt.Errorf("at %.0f operations per second: %w", rate, err)
 		}
 
-		met := !r.Missed() && !r.TooManyErrors() && r.Schedule.Achieved >= minAchievedFraction*rate
+		met := r.Outcome == OutcomePassed && r.Schedule.Achieved >= minAchievedFraction*rate
 		steps = append(steps, SearchStep{Rate: rate, Throughput: r.Throughput, P99: r.Latency.P99, ErrorRate: r.Operations.ErrorRate(), Met: met})
 		if met || best.Schema == "" {
 			best = r

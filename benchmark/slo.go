@@ -56,6 +56,9 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 			return
 		}
 		result.Met = actual != nil && (atLeast && *actual >= result.Target || !atLeast && *actual <= result.Target)
+		if name == "p99_latency" && r.lacksTail() {
+			result.Met = false
+		}
 		out = append(out, result)
 	}
 
@@ -69,9 +72,24 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 	return out
 }
 
-// tooFewFor reports whether a run without failures had too few operations to judge a target.
+// lacksTail reports whether more than 1 % of the operations or events have no latency. They count
+// as slower than any target, so the p99 of all of them is too.
+func (r Report) lacksTail() bool {
+	const tail = 0.01
+	if d := r.Deliveries; d != nil && float64(d.Missing+d.Overtaken) > tail*float64(d.Missing+d.Received) {
+		return true
+	}
+	return r.Operations.ErrorRate() > tail
+}
+
+// tooFewFor reports whether a run had too few operations to judge a target. A few are enough to
+// miss it, if some failed or even their median is too slow.
 func (r Report) tooFewFor(s SLOResult) bool {
-	return s.Name == "p99_latency" && s.Actual == nil && r.Latency.Count > 0 && r.Operations.ErrorRate() == 0
+	if s.Name != "p99_latency" || s.Actual != nil {
+		return false
+	}
+	slowMedian := r.Latency.P50 != nil && *r.Latency.P50 > s.Target
+	return !slowMedian && !r.lacksTail() && r.Operations.ErrorRate() == 0
 }
 
 // Missed reports whether any requested target was missed.

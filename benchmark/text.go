@@ -37,6 +37,7 @@ func (r Report) WriteText(w io.Writer) error {
 		t.line("")
 		t.line("  NOT CLEANED UP: %s", r.Leftover)
 	}
+	t.outcome(r)
 	return t.Flush()
 }
 
@@ -244,20 +245,44 @@ func (t *textWriter) slos(r Report) {
 	}
 	t.line("")
 	for _, s := range r.SLOs {
-		if r.tooFewFor(s) {
-			t.line("  SLO %s: UNKNOWN: %d operations are too few, it takes %d", s.Name, r.Latency.Count, minOpsForP99)
-			continue
+		// With a rate, the throughput is what the user chose, not what etcd can do.
+		limitedByRate := r.Schedule != nil && strings.HasSuffix(s.Name, "_throughput")
+		if s.Asked || !limitedByRate {
+			t.line("  SLO %s: %s", s.Name, r.sloVerdict(s))
 		}
-
-		verdict := "FAIL"
-		switch {
-		case !s.Asked:
-			verdict = "info"
-		case s.Met:
-			verdict = "PASS"
-		}
-		t.line("  SLO %s: %s: %s", s.Name, verdict, s.summary())
 	}
+}
+
+// sloVerdict returns whether a target was met, and why.
+func (r Report) sloVerdict(s SLOResult) string {
+	switch {
+	case r.tooFewFor(s):
+		return fmt.Sprintf("UNKNOWN: %d operations are too few, it takes %d", r.Latency.Count, minOpsForP99)
+	case !s.Asked:
+		return "info: " + s.summary()
+	case s.Met:
+		return "PASS: " + s.summary()
+	case r.Outcome.incomplete():
+		return "UNKNOWN: the run is incomplete; " + s.summary()
+	case r.Outcome == OutcomeTooManyErrors:
+		return "FAIL: too many operations failed; " + s.summary()
+	case s.Name == "p99_latency" && r.lacksTail():
+		return "FAIL: more than 1 % failed or came too late to measure; the rest: " + s.summary()
+	}
+	return "FAIL: " + s.summary()
+}
+
+func (t *textWriter) outcome(r Report) {
+	if r.Outcome == "" {
+		return
+	}
+
+	text := string(r.Outcome)
+	if r.Reason != "" && r.Stopped == "" {
+		text += ": " + r.Reason
+	}
+	t.line("")
+	t.line("  outcome: %s", text)
 }
 
 // summary returns the measured value and the target.

@@ -46,8 +46,9 @@ type Run struct {
 	ID       string            `json:"id"`
 	Cluster  string            `json:"cluster"`
 	Type     string            `json:"type"`
-	State    string            `json:"state"` // running, finished, failed, cancelled
-	By       string            `json:"by"`    // who started it: schedule, or the name of the user
+	State    string            `json:"state"`             // running, finished, failed, cancelled
+	Outcome  benchmark.Outcome `json:"outcome,omitempty"` // empty while it runs, and if version 1.2.0 or earlier stored it
+	By       string            `json:"by"`                // who started it: schedule, or the name of the user
 	Started  time.Time         `json:"started"`
 	Ended    *time.Time        `json:"ended"`
 	Progress *Progress         `json:"progress"` // null until first reported, and after the end
@@ -178,12 +179,15 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 		report = *done.Report
 	}
 	report.Cluster, report.Type = c.Name, cfg.Type
+	report.Outcome = done.Outcome
 	g := plan.Gateway
 	g.Interval = plan.Interval
 	g.Naming = g.Naming.For(c) // A reload may have removed the cluster, with its labels.
-	if err := g.Push(context.WithoutCancel(ctx), report, done.State == "finished"); err != nil {
+	if err := g.Push(context.WithoutCancel(ctx), report, done.Outcome.Successful()); err != nil {
 		b.log.Warn("cannot push benchmark results", "cluster", c.Name, "err", err)
+		return
 	}
+	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(c.Name, cfg.Type))
 }
 
 var errNoOperations = errors.New("the cluster has no login for operations")
@@ -217,8 +221,9 @@ func (b *Runner) begin(c config.Cluster, by string, cfg benchmark.Config) (*job,
 		defer close(r.ended)
 		defer r.cancel()
 		report, err := b.run(ctx, cfg)
-		b.end(r, report, err, ctx.Err() != nil)
-		logEnd(cfg, report, err)
+		report = report.Conclude(ctx, err)
+		b.end(r, report)
+		logEnd(cfg, report)
 	})
 	return r, nil
 }
@@ -234,14 +239,14 @@ func (b *Runner) trimRuns() {
 	}
 }
 
-func logEnd(cfg benchmark.Config, r benchmark.Report, err error) {
-	if err != nil {
-		cfg.Logger.Warn("benchmark failed", "type", cfg.Type, "err", err)
+func logEnd(cfg benchmark.Config, r benchmark.Report) {
+	if !r.Outcome.Successful() {
+		cfg.Logger.Warn("benchmark failed", "type", cfg.Type, "outcome", r.Outcome, "err", r.Reason)
 		return
 	}
 	attrs := []any{
 		"type", r.Type, "ops_per_second", r.Throughput, "error_rate", r.Operations.ErrorRate(),
-		"bottleneck", r.Bottleneck.What, "slo_missed", r.Missed(),
+		"bottleneck", r.Bottleneck.What, "slo_missed", r.Missed(), "outcome", r.Outcome,
 	}
 	if r.Latency.P99 != nil {
 		attrs = append(attrs, "p99_seconds", *r.Latency.P99)
@@ -264,7 +269,7 @@ func (b *Runner) setProgress(r *job, p benchmark.Progress) {
 }
 
 // end stores the result of a run, and publishes an event.
-func (b *Runner) end(r *job, report benchmark.Report, err error, cancelled bool) {
+func (b *Runner) end(r *job, report benchmark.Report) {
 	e := store.Event{Time: time.Now().UTC(), Type: store.BenchmarkFinished, Severity: store.Info, Cluster: r.Cluster}
 
 	b.mu.Lock()
@@ -274,17 +279,23 @@ func (b *Runner) end(r *job, report benchmark.Report, err error, cancelled bool)
 	if report.Schema != "" {
 		r.Report = &report
 	}
+
+	r.Outcome = report.Outcome
 	switch {
-	case cancelled:
+	case r.Outcome == benchmark.OutcomeInterrupted:
 		r.State, e.Message = "cancelled", "The benchmark was cancelled"
-	case err != nil:
-		r.State, r.Error = "failed", err.Error()
+	case !r.Outcome.Successful():
+		r.State, r.Error = "failed", report.Reason
 		e.Severity, e.Message = store.Warning, "The benchmark failed: "+r.Error
 	default:
 		r.State, e.Message = "finished", fmt.Sprintf("The benchmark finished with %.0f operations per second", report.Throughput)
+		if r.Outcome != benchmark.OutcomePassed {
+			e.Severity = store.Warning
+			e.Message += ", but " + report.Reason
+		}
 	}
 
-	e.Data = map[string]any{"id": r.ID, "type": r.Type, "state": r.State, "by": r.By}
+	e.Data = map[string]any{"id": r.ID, "type": r.Type, "state": r.State, "outcome": string(r.Outcome), "by": r.By}
 	b.events.Add(e)
 
 	if b.keeper == nil {

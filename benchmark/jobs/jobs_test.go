@@ -112,3 +112,37 @@ func TestScheduledBenchmarkOnEtcd(t *testing.T) {
 		t.Errorf("%v keys were written", n)
 	}
 }
+
+func TestScheduledRunShowsItsOutcome(t *testing.T) {
+	for outcome, c := range map[benchmark.Outcome]struct {
+		report benchmark.Report
+		err    error
+		state  string
+	}{
+		benchmark.OutcomePassed:        {state: "finished"},
+		benchmark.OutcomeMissed:        {report: benchmark.Report{SLOs: []benchmark.SLOResult{{Name: "read_throughput", Asked: true}}}, state: "finished"},
+		benchmark.OutcomeTooManyErrors: {report: benchmark.Report{Operations: benchmark.Operations{Succeeded: 2, Failed: 1}}, state: "failed"},
+		benchmark.OutcomeFailed:        {err: errors.New("no quorum"), state: "failed"},
+	} {
+		url, seen := pushTarget(t)
+		b := New(slog.New(slog.DiscardHandler), nil, nil)
+		c.report.Schema = benchmark.Schema
+		b.run = func(context.Context, benchmark.Config) (benchmark.Report, error) { return c.report, c.err }
+		plan := Plan{Interval: time.Hour, Config: benchmark.Default(), Gateway: benchmark.Gateway{URL: url}}
+		b.runScheduled(t.Context(), plan, config.Cluster{Name: "prod"})
+
+		failed := c.state == "failed"
+		if run := b.Runs()[0]; run.Outcome != outcome || run.State != c.state || (run.Error != "") != failed {
+			t.Errorf("%s: %+v", outcome, run)
+		}
+
+		// This server cannot list its groups, so only a POST keeps the last success.
+		var last pushed
+		for len(seen) > 0 {
+			last = <-seen
+		}
+		if !strings.Contains(last.body, string(outcome)) || (last.method == http.MethodPost) != failed {
+			t.Errorf("%s: pushed %q", outcome, last)
+		}
+	}
+}

@@ -125,8 +125,9 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	if err := f.checkOutput(); err != nil {
 		return err
 	}
+	unmeasured := benchmark.Report{Cluster: c.Cluster.Name, Type: c.Type}
 	if c.Cluster, err = cli.WithEndpoints(ctx, c.Cluster); err != nil {
-		return err
+		return f.finish(ctx, unmeasured, gateway, err, stdout, stderr)
 	}
 
 	log, flush, err := logging.New(logging.Options{Writer: stderr, Level: "warn", Format: "logfmt"})
@@ -159,30 +160,41 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 // finish prints, stores and pushes the results, and returns an error with the exit code.
 // Each step is done even if another one fails. failure is the error of an incomplete run.
 func (f *benchmarkFlags) finish(ctx context.Context, r benchmark.Report, g benchmark.Gateway, failure error, stdout, stderr io.Writer) error {
-	measured := r.Schema != ""
-	var outputErr, pushErr error
-	if measured {
+	r = r.Conclude(ctx, failure)
+
+	var outputErr error
+	if r.Schema != "" {
 		outputErr = errors.Join(f.print(r, stdout), f.store(r))
 	}
-	if g.URL != "" {
-		pushErr = g.Push(context.WithoutCancel(ctx), r, failure == nil && measured)
-		if pushErr != nil {
-			fmt.Fprintf(stderr, "etcd-monitor: warning: %v\n", pushErr)
-		}
-	}
+	pushErr := pushReport(ctx, g, r, stderr)
 	return errors.Join(f.exitError(ctx, r, failure, pushErr), outputErr)
 }
 
-// exitError derives the exit code from the results and from whether they were pushed.
+// pushReport pushes a report if there is a Pushgateway, and prints where it went or why it did not.
+func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, stderr io.Writer) error {
+	if g.URL == "" {
+		return nil
+	}
+	if err := g.Push(context.WithoutCancel(ctx), r, r.Outcome.Successful()); err != nil {
+		fmt.Fprintln(stderr, cli.WarningPrefix+err.Error())
+		return err
+	}
+
+	fmt.Fprintf(stderr, "etcd-monitor: outcome %q pushed to %s\n", r.Outcome, g.Destination(r.Cluster, r.Type))
+	return nil
+}
+
+// exitError derives the exit code from the outcome and from whether it was pushed.
 func (f *benchmarkFlags) exitError(ctx context.Context, r benchmark.Report, failure, pushErr error) error {
 	switch {
-	case failure != nil:
+	case r.Outcome == benchmark.OutcomeInterrupted:
 		return cli.Interrupted(ctx, failure)
-	case r.TooManyErrors():
-		return cli.ExitError(exitErrors, fmt.Errorf("%.3g%% of the operations failed or were never sent, more than the allowed %.3g%% (--max-error-rate)",
-			100*r.Operations.ErrorRate(), 100*r.MaxErrors))
-	case r.Missed():
-		return cli.ExitError(exitMissed, errors.New("an SLO was missed"))
+	case r.Outcome == benchmark.OutcomeFailed:
+		return failure
+	case r.Outcome == benchmark.OutcomeTooManyErrors:
+		return cli.ExitError(exitErrors, fmt.Errorf("%s (--max-error-rate)", r.Reason))
+	case r.Outcome != benchmark.OutcomePassed:
+		return cli.ExitError(exitMissed, errors.New(r.Reason))
 	case pushErr != nil && f.push.required:
 		return cli.ExitError(exitNotPushed, errors.New("the results could not be pushed"))
 	}

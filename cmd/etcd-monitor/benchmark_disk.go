@@ -137,27 +137,15 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (to diskD
 // file comes last, because it may be on a disk that hangs.
 func (f *diskFlags) finishDisk(ctx context.Context, r *diskbench.Report, to diskDestination, failure error, stdout, stderr io.Writer) error {
 	measured := r.Schema != ""
-	var outputErr, pushErr error
+	var outputErr error
 	if measured {
 		outputErr = f.print(r, stdout)
 	}
-	if to.gateway.URL != "" {
-		pushErr = to.gateway.Push(context.WithoutCancel(ctx), r.ForPush(to.cluster, to.kind), failure == nil)
-		if pushErr != nil {
-			fmt.Fprintln(stderr, cli.WarningPrefix+pushErr.Error())
-		}
-	}
+	result := r.ForPush(to.cluster, to.kind)
+	pushErr := pushReport(ctx, to.gateway, result, stderr)
 	if measured {
 		outputErr = errors.Join(outputErr, f.store(r))
 	}
 
-	switch {
-	case failure != nil:
-		failure = cli.Interrupted(ctx, failure)
-	case r.Verdict == diskbench.Fail, r.Verdict == diskbench.Unknown:
-		failure = cli.ExitError(exitMissed, errors.New(r.Reason))
-	case pushErr != nil && f.push.required:
-		failure = cli.ExitError(exitNotPushed, errors.New("the results could not be pushed"))
-	}
-	return errors.Join(failure, outputErr)
+	return errors.Join(f.exitError(ctx, result, failure, pushErr), outputErr)
 }

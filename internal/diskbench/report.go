@@ -2,6 +2,7 @@ package diskbench
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -50,6 +51,9 @@ type Report struct {
 	SLOs    []benchmark.SLOResult `json:"slos"`
 	Verdict string                `json:"verdict"`
 	Reason  string                `json:"reason"`
+
+	// Outcome is about the run, and Verdict about the disk, which can fail in an incomplete run.
+	Outcome benchmark.Outcome `json:"outcome"`
 }
 
 // Unfinished is a call that had not returned when the run ended.
@@ -64,9 +68,10 @@ func (r *Report) judge(p99 time.Duration) {
 	longest := r.longestCall()
 	hung := r.Unfinished != nil && (!r.Interrupted || r.Unfinished.Seconds > stall)
 	fast := r.Sync.P99 != nil && *r.Sync.P99 <= limit
+	complete := !hung && r.Stopped == ""
 	r.SLOs = []benchmark.SLOResult{
-		{Name: "p99_latency", Target: limit, Actual: r.Sync.P99, Asked: true, Met: fast},
-		{Name: "max_latency", Target: stall, Actual: &longest, Asked: true, Met: !hung && longest <= stall},
+		{Name: "p99_latency", Target: limit, Actual: r.Sync.P99, Asked: true, Met: complete && fast},
+		{Name: "max_latency", Target: stall, Actual: &longest, Asked: true, Met: complete && longest <= stall},
 	}
 
 	r.Verdict = Fail
@@ -90,6 +95,11 @@ func (r *Report) judge(p99 time.Duration) {
 	}
 }
 
+// conclude sets the outcome, given the context of the run and the error that ended it, if any.
+func (r *Report) conclude(ctx context.Context, failure error) {
+	r.Outcome = r.ForPush("", "").Conclude(ctx, failure).Outcome
+}
+
 // longestCall returns the longest time that a write or sync took, or that a call has taken so far.
 func (r *Report) longestCall() float64 {
 	var longest float64
@@ -109,6 +119,8 @@ func (r *Report) longestCall() float64 {
 func (r *Report) ForPush(cluster, kind string) benchmark.Report {
 	pushed := benchmark.Report{
 		Cluster: cluster, Type: kind, Throughput: r.Throughput, Latency: r.Sync, Operations: benchmark.Operations{Succeeded: r.Sync.Count},
+		Outcome: r.Outcome, Reason: r.Reason,
+		MaxErrors: 1, // A call that hangs is a missed objective.
 	}
 	if r.Unfinished != nil {
 		pushed.Operations.Failed = 1
@@ -148,6 +160,7 @@ func (r *Report) WriteText(to io.Writer) error {
 		fmt.Fprintf(&text, "  warning: %s\n", warning)
 	}
 	fmt.Fprintf(&text, "  verdict: %s: %s\n", strings.ToUpper(strings.ReplaceAll(r.Verdict, "_", " ")), r.Reason)
+	fmt.Fprintf(&text, "  outcome: %s\n", r.Outcome)
 
 	_, err := io.WriteString(to, text.String())
 	return err

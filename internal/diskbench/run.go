@@ -50,6 +50,12 @@ type Config struct {
 // Run measures the disk with c.Dir. If it is interrupted or a call fails, it returns the results
 // so far with the error. The report has no Schema if the measurement did not begin.
 func Run(ctx context.Context, c Config) (Report, error) {
+	r, err := c.measure(ctx)
+	r.conclude(ctx, err)
+	return r, err
+}
+
+func (c Config) measure(ctx context.Context) (Report, error) {
 	if c.sync == nil {
 		c.sync = fileutil.Fdatasync
 	}

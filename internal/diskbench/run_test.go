@@ -42,6 +42,7 @@ func TestVerdict(t *testing.T) {
 		"none":           {verdict: Unknown, reason: "there were 0"},
 		"one stall":      {syncs: map[time.Duration]int{ms: 5000, 2 * time.Second: 1}, verdict: Fail, reason: "stalled for 2 s"},
 		"stalled write":  {syncs: map[time.Duration]int{ms: 500}, report: Report{LongestWrite: new(3.0)}, verdict: Fail, reason: "stalled for 3 s"},
+		"hung":           {syncs: map[time.Duration]int{ms: 500}, report: Report{Unfinished: &Unfinished{Seconds: 5}}, verdict: Fail, reason: "not returned"},
 		"interrupted":    {syncs: map[time.Duration]int{ms: 500}, report: Report{Stopped: "signal"}, verdict: Unknown, reason: "incomplete"},
 		"in memory":      {syncs: map[time.Duration]int{ms: 500}, report: Report{InMemory: true}, verdict: PassInMemory, reason: "no disk"},
 		"slow in memory": {syncs: map[time.Duration]int{20 * ms: 500}, report: Report{InMemory: true}, verdict: Fail, reason: "20 ms"},
@@ -58,6 +59,13 @@ func TestVerdict(t *testing.T) {
 
 		if r.Verdict != c.verdict || !strings.Contains(r.Reason, c.reason) {
 			t.Errorf("%s: %s: %s", name, r.Verdict, r.Reason)
+		}
+		if r.Stopped == "" {
+			r.conclude(t.Context(), nil)
+			want := map[string]string{Pass: "passed", PassInMemory: "passed", Fail: "missed", Unknown: "inconclusive"}
+			if string(r.Outcome) != want[c.verdict] {
+				t.Errorf("%s: the outcome is %s", name, r.Outcome)
+			}
 		}
 		if (r.Sync.P99 != nil) != (r.Sync.Count >= 100) || (r.Sync.P999 != nil) != (r.Sync.Count >= 1000) {
 			t.Errorf("%s: wrong percentiles for %d syncs: %+v", name, r.Sync.Count, r.Sync)

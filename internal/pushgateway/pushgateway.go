@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/push"
 	promconfig "github.com/prometheus/common/config"
+	"github.com/prometheus/common/model"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -78,13 +79,19 @@ func (g Gateway) Delete(ctx context.Context, group Group) error {
 	return g.send(ctx, group, (*push.Pusher).Delete)
 }
 
-// Gauge returns the value that was pushed for a gauge without labels in a group, or 0 if there is
-// none. Servers that only accept pushes cannot list their groups, which is an error.
-func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value float64, err error) {
+// Sample is the value of a gauge in a Pushgateway.
+type Sample struct {
+	Labels map[string]string `json:"labels"`
+	Value  float64           `json:"value,string"`
+}
+
+// Gauges returns those of the named gauges that a group has, by name. Servers that only accept
+// pushes cannot list their groups, which is an error.
+func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[string][]Sample, error) {
 	var list struct {
 		Data []map[string]json.RawMessage `json:"data"` // the labels of each group, and its metrics by name
 	}
-	err = g.withClient(maxGroups, func(base string, client *http.Client) error {
+	err := g.withClient(maxGroups, func(base string, client *http.Client) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/api/v1/metrics", http.NoBody)
 		if err != nil {
 			return err
@@ -94,33 +101,56 @@ func (g Gateway) Gauge(ctx context.Context, group Group, name string) (value flo
 			return err
 		}
 		defer func() { _ = response.Body.Close() }()
+
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("list of groups: %s", response.Status)
+		}
 		return json.NewDecoder(response.Body).Decode(&list)
 	})
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 
 	key := g.key(group)
 	key["job"] = g.Job
+	gauges := map[string][]Sample{}
 	for _, pushed := range list.Data {
-		if pushed[name] == nil {
+		var labels map[string]string
+		if err := json.Unmarshal(pushed["labels"], &labels); err != nil {
+			return nil, fmt.Errorf("pushgateway: list of groups: %w", err)
+		}
+		if !maps.Equal(labels, key) {
 			continue
 		}
 
-		var labels map[string]string
-		var family struct {
-			Metrics []struct {
-				Value float64 `json:"value,string"`
-			} `json:"metrics"`
-		}
-		if err := errors.Join(json.Unmarshal(pushed["labels"], &labels), json.Unmarshal(pushed[name], &family)); err != nil {
-			return 0, fmt.Errorf("pushgateway: list of groups: %w", err)
-		}
-		if maps.Equal(labels, key) && len(family.Metrics) > 0 {
-			return family.Metrics[0].Value, nil
+		for _, name := range names {
+			if pushed[name] == nil {
+				continue
+			}
+			var family struct {
+				Metrics []Sample `json:"metrics"`
+			}
+			if err := json.Unmarshal(pushed[name], &family); err != nil {
+				return nil, fmt.Errorf("pushgateway: %s: %w", name, err)
+			}
+			gauges[name] = family.Metrics
 		}
 	}
-	return 0, nil
+	return gauges, nil
+}
+
+// Destination returns the URL and the labels of a group, for messages.
+func (g Gateway) Destination(group Group) string {
+	labels := model.LabelSet{"job": model.LabelValue(g.Job)}
+	for name, value := range g.key(group) {
+		labels[model.LabelName(name)] = model.LabelValue(value)
+	}
+
+	base, err := g.base()
+	if err != nil {
+		base = "an invalid URL"
+	}
+	return fmt.Sprintf("%s as %s", base, labels)
 }
 
 // send makes one request for a group.

@@ -18,11 +18,6 @@ tests:
       - {series: 'etcd_monitor_benchmark_slo_met{cluster="prod",type="read",slo="p99_latency",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
       - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="read",instance="",job="etcd-monitor-benchmark"}', values: '1x60'}
       - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="read",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
-      # After a failed run, the Pushgateway still has the figures of the run before.
-      - {series: 'etcd_monitor_benchmark_slo_met{cluster="failed",type="write",slo="p99_latency",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
-      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="failed",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
-      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="failed",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
-      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="failed",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x60'}
     promql_expr_test:
       - eval_time: 5m
         expr: ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"}
@@ -81,3 +76,39 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_push_failing",type="benchmark"}'}
       - {eval_time: 80m, expr: 'count(count_over_time(ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing"}[80m]))', exp_samples: [{value: 1}]}
+
+  - name: a missed objective, three failed runs and a good one
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="prod",type="write",slo="p99_latency",instance="",job="etcd-monitor-benchmark"}', values: '0x47 1x11'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '1x11 0x35 1x11'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x11 3600x11 7200x11 10800x11 14400x11'}
+      - {series: 'etcd_monitor_benchmark_last_success_timestamp_seconds{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x47 14400x11'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '3600x59'}
+      # This run has no schedule.
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="typo",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x59'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="typo",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x59'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="typo",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x59'}
+    promql_expr_test:
+      - {eval_time: 2h, expr: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}', exp_samples: []}
+      - eval_time: 2h5m
+        expr: ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_failing",type="benchmark"}'}
+      - {eval_time: 1h5m, expr: 'count(ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 3h55m, expr: 'count(ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 4h, expr: 'ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 4h, expr: 'count(ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 4h5m, expr: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}', exp_samples: []}
+
+  - name: a schedule that has never succeeded
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x6'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '0x6'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",instance="",job="etcd-monitor-benchmark"}', values: '3600x6'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_failing",type="benchmark"}'}

@@ -38,6 +38,7 @@ tests:
       - eval_time: 3m
         expr: count by (benchmark) (ALERTS{alertname="EtcdBenchmarkSLOViolated"})
         exp_samples:
+          - {value: 1, labels: '{benchmark="get"}'}
           - {value: 1, labels: '{benchmark="two"}'}
       # The result expires after four minutes, so the alert is pending from the
       # fifth on.

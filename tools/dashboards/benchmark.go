@@ -32,25 +32,42 @@ func intervals() string {
 	return "(" + age() + ")\n/\n(" + runs.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
 }
 
+// unlessOutcome ends a query, and leaves out the benchmarks whose last run had one of the outcomes.
+func unlessOutcome(outcomes string) string {
+	return "\nunless on (" + perRun + ")\n" + runs.gauge(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
+}
+
+// lastRun is a figure of the last run. After an incomplete run, the Pushgateway has only older ones.
+func lastRun(by, metric string, matchers ...string) string {
+	return runs.gauge(by, metric, matchers...) + unlessOutcome("failed|interrupted")
+}
+
+// objectives is 0 as long as an objective is missed, and 1 only if the last run met all of them.
+func objectives() string {
+	met := most("min", perRun, runs.of("etcd_monitor_benchmark_slo_met"))
+	successful := runs.gauge(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
+	return "(" + met + " == 0\nor\n(" + met + "\nand\n" + successful + unlessOutcome("inconclusive") + "))"
+}
+
 func runCounts() []*panel {
 	r := runs
-	met := most("min", perRun, r.of("etcd_monitor_benchmark_slo_met"))
+	met := objectives()
 	total := "count(" + r.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
 	return []*panel{
 		stat("Benchmarks", "Combinations of cluster and type of load with a result.", now("benchmarks", total)).
 			colors("blue").size(6, 4),
-		stat("Objectives missed", "Benchmarks whose last successful run missed an objective.", now("missed", count(met, "== 0"))).
+		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.", now("missed", count(met, "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").size(6, 4),
-		stat("Failed", "Benchmarks whose last run failed. Their figures are those of the last successful run.",
+		stat("Failed", "Benchmarks whose last run did not start, ended early or had too many errors.",
 			now("failed", count(r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
-			colors("green", 1, "red").size(6, 4),
+			colors("green", 1, "red").runbooks("EtcdBenchmarkFailing").size(6, 4),
 		stat("Overdue", "Benchmarks that have not run for more than twice their interval. Their figures are out of date.", now("overdue", count(intervals(), "> 2"))).
 			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").size(6, 4),
 		runTable(),
-		bars("Latency of the last run", "Number of operations in the last successful run, by latency.", buckets()...).
+		bars("Latency of the last run", "Number of operations in the last run, by latency.", buckets()...).
 			unit("short").colors("blue").size(12, 9).empty(noRuns),
 		bars("Errors of the last run", "Number of errors by gRPC status code.",
-			now("{{cluster}} {{type}}: {{code}}", r.gauge("cluster, type, code", "etcd_monitor_benchmark_errors"))).
+			now("{{cluster}} {{type}}: {{code}}", lastRun("cluster, type, code", "etcd_monitor_benchmark_errors"))).
 			unit("short").colors("green", 1, "red").size(12, 9).empty("only a run with errors has this metric"),
 	}
 }
@@ -59,30 +76,31 @@ func runCounts() []*panel {
 func buckets() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
-		all = append(all, now("{{cluster}} {{type}}: "+b, runs.gauge(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
+		all = append(all, now("{{cluster}} {{type}}: "+b, lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
 	}
 	return all
 }
 
 // noRuns explains an empty panel.
-const noRuns = "etcd-monitor benchmark pushes its results to a Pushgateway"
+const noRuns = "etcd-monitor benchmark pushes the figures of complete runs to a Pushgateway"
 
 func runTable() *panel {
 	r := runs
 	latency := func(title, metric string) column {
-		return column{title: title, query: r.gauge(perRun, metric), unit: "s", width: 100}
+		return column{title: title, query: lastRun(perRun, metric), unit: "s", width: 100}
 	}
+	failures := most("sum", perRun, lastRun(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
 	return table("Last results", "One row per cluster and type of load. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
 		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}},
-		column{title: "Completed", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
-		column{title: "Objectives", query: most("min", perRun, r.of("etcd_monitor_benchmark_slo_met")), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
-		column{title: "Throughput", query: r.gauge(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
+		column{title: "Successful", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
+		column{title: "Objectives", query: objectives(), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
+		column{title: "Throughput", query: lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
 		latency("p50", "etcd_monitor_benchmark_latency_p50_seconds"),
 		latency("p95", "etcd_monitor_benchmark_latency_p95_seconds"),
 		latency("p99", "etcd_monitor_benchmark_latency_p99_seconds"),
 		latency("Longest", "etcd_monitor_benchmark_latency_max_seconds"),
-		column{title: "Succeeded", query: r.gauge(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
-		column{title: "Failed", query: r.gauge(perRun, "etcd_monitor_benchmark_operations", `result="failure"`), whole: true, steps: steps("green", 1, "red"), width: 80},
+		column{title: "Succeeded", query: lastRun(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
+		column{title: "Failed", query: failures, whole: true, steps: steps("green", 1, "red"), width: 80},
 		column{title: "Ended", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sorted("Cluster").empty(noRuns)
 }
@@ -101,14 +119,14 @@ func runTrends() []*panel {
 	line := func(p *panel) *panel { return p.custom("lineInterpolation", "stepAfter").empty(noRuns).size(12, 8) }
 	return []*panel{
 		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective.",
-			q("{{cluster}} {{type}}", r.gauge(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
+			q("{{cluster}} {{type}}", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
 			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
-			q("{{cluster}} {{type}}", r.gauge(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
+			q("{{cluster}} {{type}}", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
 			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p50 and p95", "Measured from the time an operation was scheduled.",
-			q("{{cluster}} {{type}} p50", r.gauge(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
-			q("{{cluster}} {{type}} p95", r.gauge(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
+			q("{{cluster}} {{type}} p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
+			q("{{cluster}} {{type}} p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
 		line(graph("Age of the results", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
 			q("{{cluster}} {{type}}", age()), limitOf("limit", "2 * "+r.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			runbooks("EtcdBenchmarkStale"),

@@ -20,6 +20,7 @@ var monitoring = subject{name: Monitoring, checks: []Check{
 	byRule("storage_dropping", "EtcdMonitorStorageDropping", "An exporter is losing history."),
 	byRule("storage_nearly_full", "EtcdMonitorStorageNearlyFull", "The disk with the history is nearly full."),
 	byRule("benchmark_slo_violated", "EtcdBenchmarkSLOViolated", "A benchmark has missed its objective."),
+	byRule("benchmark_failing", "EtcdBenchmarkFailing", "A scheduled benchmark is failing."),
 	byRule("benchmark_stale", "EtcdBenchmarkStale", "A benchmark has stopped running."),
 	byRule("benchmark_push_failing", "EtcdBenchmarkPushFailing", "The Pushgateway rejects the results of a benchmark."),
 	byRule("remedy_proposed", "EtcdRemedyProposed", "A policy proposes a remedy."),

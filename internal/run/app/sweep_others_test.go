@@ -83,7 +83,7 @@ func sweepNeighbourRows() []sweepRow {
 		kind: "/api/v2/silences", setUp: alertmanager, act: getting("/api/v1/silences"), told: sweepTexts{"answer": `"count": ?0`},
 		faults: webFaults(nil, loggedAs("request to alertmanager failed", "^502")),
 	}, {
-		// The list of groups is requested only by the command benchmark.
+		// The list of groups is requested only by the command benchmark, and after a run that could not be judged.
 		kind: "/push/metrics", sites: []string{"internal/pushgateway/pushgateway.go push.New", "internal/pushgateway/pushgateway.go webclient.New", "internal/pushgateway/pushgateway.go http.NewRequestWithContext"},
 		setUp: sweepBenchmark, act: pushState, told: sweepTexts{"answer": "pushed"},
 		faults: webFaults(func(f fake.WebFault) bool { return f.Body }, loggedAs("cannot push benchmark results", "")),

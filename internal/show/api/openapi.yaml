@@ -2287,6 +2287,10 @@ components:
         state:
           type: string
           enum: [running, finished, failed, cancelled]
+        outcome:
+          type: string
+          enum: [passed, missed, inconclusive, too_many_errors, failed, interrupted]
+          description: Absent while it runs, and if version 1.2.0 or earlier stored it.
         by: {type: string, description: 'Who started it: schedule, api, or the name of a user.'}
         started: {type: string, format: date-time}
         ended: {type: string, format: date-time, nullable: true}

@@ -1414,10 +1414,6 @@ groups:
           max by («cluster:», benchmark, slo«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
           ) == 0 and on («cluster:», benchmark«keep:, LABEL») (
-            max by («cluster:», benchmark«keep:, LABEL») (
-              label_replace(etcd_monitor_benchmark_last_run_success, "benchmark", "$1", "type", "(.*)")
-            ) == 1
-          ) and on («cluster:», benchmark«keep:, LABEL») (
             etcd_monitor:benchmark_age_seconds
             < on («cluster:», benchmark«keep:, LABEL») (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
           )
@@ -1425,11 +1421,34 @@ groups:
         annotations:
           summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} missed its objective {{ $labels.slo }}.'
           description: >-
-            The last run of the benchmark {{ $labels.benchmark }} against {{ $labels.«cluster:» }} missed the objective {{ $labels.slo }}{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo | query }}; the target is {{ .Value | humanize }}{{ end }}.
+            When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.«cluster:» }} missed the objective {{ $labels.slo }}{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo | query }}; the target is {{ .Value | humanize }}{{ end }}.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} missed its objective {{ $labels.slo }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+      - alert: EtcdBenchmarkFailing
+        expr: |-
+          max by («cluster:», benchmark«keep:, LABEL») (label_replace(
+            (max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
+            unless on («cluster:», type«keep:, LABEL») (
+              max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
+              - on («cluster:», type«keep:, LABEL») max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < on («cluster:», type«keep:, LABEL») 1.5 * max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
+            ), "benchmark", "$1", "type", "(.*)"
+          )) and on («cluster:», benchmark«keep:, LABEL») etcd_monitor:benchmark_age_limit_seconds
+        for: 5m
+        keep_firing_for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} is failing.'
+          description: >-
+            The last run of the benchmark {{ $labels.benchmark }} of {{ $labels.«cluster:» }} failed, and no recent success is known. Its log has the reason.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.«cluster:» }} was failing.'
+          command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
+          run_on: the host of the Pushgateway
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
       - alert: EtcdBenchmarkStale

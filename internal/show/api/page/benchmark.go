@@ -3,6 +3,7 @@ package page
 import (
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -37,12 +38,18 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 		if r := run.Report; r != nil {
 			row.P50, row.P99, row.Bottleneck = seconds(r.Latency.P50), seconds(r.Latency.P99), r.Bottleneck.What
 			row.Errors = percent(r.Operations.ErrorRate())
+			if r.Outcome.Successful() && r.Reason != "" {
+				row.State += ": " + r.Reason
+			}
 			if r.Throughput > 0 {
 				row.Rate = formatCount(float64(int64(r.Throughput)))
 			}
 		}
 		if run.Error != "" {
-			row.State, row.Errors = run.State+": "+run.Error, unknown
+			row.State += ": " + run.Error
+		}
+		if run.Error != "" && run.Outcome != benchmark.OutcomeTooManyErrors {
+			row.Errors = unknown
 		}
 
 		rows = append(rows, row)

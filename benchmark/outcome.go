@@ -1,0 +1,63 @@
+package benchmark
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// Outcome is how a run ended. The exit code, the reports and the pushed metrics all follow from it.
+type Outcome string
+
+// The outcomes of a run.
+const (
+	OutcomePassed        Outcome = "passed"
+	OutcomeMissed        Outcome = "missed"       // an objective was missed
+	OutcomeInconclusive  Outcome = "inconclusive" // too few operations to judge an objective
+	OutcomeTooManyErrors Outcome = "too_many_errors"
+	OutcomeFailed        Outcome = "failed" // the run did not start, or ended with an error
+	OutcomeInterrupted   Outcome = "interrupted"
+)
+
+// Successful reports whether the benchmark itself worked, whether or not it met its objectives.
+func (o Outcome) Successful() bool {
+	return o == OutcomePassed || o == OutcomeMissed || o == OutcomeInconclusive
+}
+
+// incomplete reports whether the figures of a run, if it has any, cannot stand for a whole run.
+func (o Outcome) incomplete() bool { return o == OutcomeFailed || o == OutcomeInterrupted }
+
+// Conclude returns the report with its outcome, given the context of the run and the error that
+// ended it, if any. Run and FindRate return concluded reports.
+func (r Report) Conclude(ctx context.Context, failure error) Report {
+	r.Outcome, r.Reason = r.decide(ctx, failure)
+	if r.Outcome.Successful() {
+		return r
+	}
+
+	// The operations that survived a failed run meet no objective.
+	r.SLOs = slices.Clone(r.SLOs)
+	for i := range r.SLOs {
+		r.SLOs[i].Met = false
+	}
+	return r
+}
+
+func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, reason string) {
+	knownMiss := func(s SLOResult) bool { return s.Asked && !s.Met && !r.tooFewFor(s) }
+
+	switch {
+	case failure != nil && ctx.Err() != nil:
+		return OutcomeInterrupted, failure.Error()
+	case failure != nil:
+		return OutcomeFailed, failure.Error()
+	case r.TooManyErrors():
+		return OutcomeTooManyErrors, fmt.Sprintf("%.3g%% of the operations failed or were never sent, more than the allowed %.3g%%",
+			100*r.Operations.ErrorRate(), 100*r.MaxErrors)
+	case slices.ContainsFunc(r.SLOs, knownMiss):
+		return OutcomeMissed, "an SLO was missed"
+	case r.Missed():
+		return OutcomeInconclusive, "there were too few operations to judge an SLO"
+	}
+	return OutcomePassed, ""
+}
