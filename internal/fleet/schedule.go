@@ -70,9 +70,7 @@ func (m *monitor) run(ctx context.Context, w Schedule) {
 		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
 	}
 
-	// At first, the persistent connections are new themselves.
-	firstCheck := observe.NewConnectionInterval - m.turn%(observe.NewConnectionInterval/2)
-	background.Repeat(ctx, &wg, firstCheck, func() time.Duration { return m.observer.CheckNewConnections(ctx) })
+	background.Repeat(ctx, &wg, firstConnectionCheck(m.turn), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
 
 	wg.Go(func() { m.resumeMark(ctx) })
 	wg.Go(func() { m.refill(ctx, w.MetricsInterval) })
@@ -84,6 +82,14 @@ func (m *monitor) run(ctx context.Context, w Schedule) {
 
 	m.tick(ctx, w, turn)
 	wg.Wait()
+}
+
+// firstConnectionCheck returns when a cluster's new connections are first checked. That can wait, because
+// the persistent ones are new themselves. Clusters are much further apart than with their other work:
+// on a busy machine, a burst of TLS handshakes would delay the probes once a minute.
+func firstConnectionCheck(turn time.Duration) time.Duration {
+	const stretch, spread = 49, observe.NewConnectionInterval * 5 / 6
+	return observe.NewConnectionInterval - turn*stretch%spread
 }
 
 // probeOptions returns the options for one cluster in a fleet of that size.
