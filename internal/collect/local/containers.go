@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,9 @@ const (
 	podmanContainers = "/var/lib/containers/storage/overlay-containers"
 )
 
+// addContainer takes a container that may be a member. runsEtcd says that its command proves that.
+type addContainer func(id string, runsEtcd bool, c host.Container)
+
 // findEndedContainers reads what the runtimes keep on disk, which only root can write. It asks none of them.
 func (m *machine) findEndedContainers() {
 	var groups strings.Builder
@@ -32,11 +36,15 @@ func (m *machine) findEndedContainers() {
 		groups.WriteString(strings.ReplaceAll(p.text("cgroup"), "_", "-")) // systemd's names have the UID of a pod with underscores.
 	}
 
-	add := func(id string, c host.Container) {
+	add := func(id string, runsEtcd bool, c host.Container) {
 		described := slices.ContainsFunc(m.found, func(known *candidate) bool {
 			return slices.ContainsFunc(known.Log.Files, func(file string) bool { return strings.Contains(file, id) })
 		})
-		if !described && !strings.Contains(groups.String(), id) && len(m.Containers) < maxContainers {
+		if described || strings.Contains(groups.String(), id) || len(m.Containers) == maxContainers {
+			return
+		}
+
+		if runsEtcd || slices.ContainsFunc(c.Log.Files, m.isLogOfServer) {
 			c.Name = cluster.SafeLabel(c.Name)
 			m.Containers = append(m.Containers, c)
 		}
@@ -44,6 +52,34 @@ func (m *machine) findEndedContainers() {
 	endedInDocker(add)
 	endedInPodman(add)
 	endedInPods(add)
+}
+
+// serverLine matches what a member logs, and etcdctl, etcdutl and the proxies do not.
+var serverLine = regexp.MustCompile(strings.Join([]string{
+	`(etcdmain/(etcd|config)|(embed|etcdserver|rafthttp)/\w+)\.go:\d`,
+	`\| (etcdmain|embed|etcdserver|rafthttp): `, // etcd 3.4
+	`etcd \[flags\]`,      // after a wrong flag
+	`Starting etcd setup`, // Bitnami's script, before it starts a member
+}, "|"))
+
+// isLogOfServer tells a member from the other programs that people run from the image of etcd, or under its name.
+func (m *machine) isLogOfServer(file string) bool {
+	const enough = 256 << 10
+	text, err := tail(file, enough)
+	if err != nil {
+		m.note("A container may be a member of etcd, but its log was not read: %v.", err)
+	}
+	return serverLine.Match(text)
+}
+
+// startsMember reports whether a command is known to run a member, directly or through a shell.
+func startsMember(program string, args []string) bool {
+	command := []host.Word{{Text: program}}
+	for _, arg := range args {
+		command = append(command, host.Word{Text: arg})
+	}
+	_, ok := etcdIn(command, newEnvironment())
+	return ok
 }
 
 // dockerContainers returns the directory in which Docker has one for each container.
@@ -55,10 +91,11 @@ func dockerContainers() string {
 	return cmp.Or(daemon.Root, "/var/lib/docker") + "/containers"
 }
 
-func endedInDocker(add func(id string, c host.Container)) {
+func endedInDocker(add addContainer) {
 	for _, file := range glob(dockerContainers() + "/*/config.v2.json") {
 		var c struct {
 			Name, Path string
+			Args       []string
 			Config     struct{ Image string }
 			State      struct {
 				Running, Restarting, OOMKilled bool
@@ -82,7 +119,7 @@ func endedInDocker(add func(id string, c host.Container)) {
 		failed := c.State.OOMKilled || (c.State.ExitCode > 0 && c.State.ExitCode < 128)
 		if c.State.Restarting || (!c.State.Running && failed && time.Since(c.State.FinishedAt) < justEnded) {
 			dir, name := filepath.Dir(file), strings.TrimPrefix(c.Name, "/")
-			add(filepath.Base(dir), host.Container{
+			add(filepath.Base(dir), startsMember(c.Path, c.Args), host.Container{
 				Name: name, State: state, Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
 			})
 		}
@@ -90,7 +127,7 @@ func endedInDocker(add func(id string, c host.Container)) {
 }
 
 // endedInPodman goes by the log, because Podman keeps the state in a database. It finds none that logs to the journal.
-func endedInPodman(add func(id string, c host.Container)) {
+func endedInPodman(add addContainer) {
 	var all []struct {
 		ID, Metadata string
 		Names        []string
@@ -103,7 +140,7 @@ func endedInPodman(add func(id string, c host.Container)) {
 		}
 		log := filepath.Join(podmanContainers, filepath.Base(c.ID), "userdata/ctr.log")
 		if json.Unmarshal([]byte(c.Metadata), &metadata) == nil && isImageOfEtcd(metadata.Image) && len(c.Names) > 0 && justWritten(log) {
-			add(c.ID, host.Container{
+			add(c.ID, false, host.Container{
 				Name: c.Names[0], State: "of Podman has logged in the last minutes, and has no process of etcd now",
 				Log: host.Log{Files: []string{log}}, ShowLog: "podman logs --tail=50 " + display.ShellQuote(c.Names[0]),
 			})
@@ -112,7 +149,7 @@ func endedInPodman(add func(id string, c host.Container)) {
 }
 
 // endedInPods goes by the logs of the kubelet, which are named after the number of restarts.
-func endedInPods(add func(id string, c host.Container)) {
+func endedInPods(add addContainer) {
 	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
 		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
 		restarts := 0
@@ -121,7 +158,7 @@ func endedInPods(add func(id string, c host.Container)) {
 		}
 
 		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && justWritten(log) {
-			add(pod[2], host.Container{
+			add(pod[2], false, host.Container{
 				Name: pod[1], State: "of the namespace " + cluster.SafeLabel(pod[0]) + " does not run, after " + display.Count(restarts, "restart"),
 				Log: host.Log{Files: []string{log}}, ShowLog: "tail -n 50 " + display.ShellQuote(log),
 			})

@@ -177,6 +177,14 @@ func TestAContainerThatKeepsRestarting(t *testing.T) {
 			m.Write(file, text)
 		}
 		m.expect(diagnose, 4, "[file_access_denied]", "As a result: The container db-", command, "!etcd-monitor diagnose")
+
+		// The same image and name also serve for etcdctl.
+		for file := range files {
+			if strings.HasSuffix(file, ".log") {
+				m.Write(file, "2026-03-04T11:12:13Z stderr F Error: etcdserver: request timed out\n")
+			}
+		}
+		m.expect(diagnose, 4, "!The container db-")
 		m.Run("rm -rf /var/lib/docker /var/lib/containers /var/log/pods")
 	}
 }
