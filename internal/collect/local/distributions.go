@@ -279,7 +279,8 @@ func (m *machine) findMicroK8s() {
 	revision, _ := filepath.EvalSymlinks(data) // The file below it was read.
 	snap := newEnvironment(variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}...)
 	for lines := newScript(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
-		args = append(args, lines.command()...)
+		line, _ := lines.command()
+		args = append(args, line...)
 	}
 
 	c := &candidate{program: "/snap/microk8s/current/etcd"}

@@ -52,6 +52,13 @@ func (e *environment) set(assignments ...host.Word) {
 	}
 }
 
+// presumeUnless makes all settings unknown after something that was not understood.
+func (e *environment) presumeUnless(understood bool) {
+	if !understood {
+		e.presumed = true
+	}
+}
+
 // setUnknown notes variables that may have any value, or none.
 func (e *environment) setUnknown(origin host.Origin, names ...string) {
 	for _, name := range names {

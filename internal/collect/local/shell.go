@@ -1,21 +1,34 @@
 package local
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// This file is no shell. It finds the words of simple commands, and leaves unknown whatever would have to be run.
+// This file is no shell. It follows the little syntax that it lists, and anything else before etcd makes all settings
+// unknown. It then reads on, because the likely settings still lead to the member.
 
 var (
-	// keywords may stand before a command.
-	keywords = []string{"if", "then", "elif", "else", "while", "until", "do", "{", "!"}
-	// changers change variables in ways that the script does not show.
-	changers = []string{".", "source", "eval", "unset", "read", "for", "alias", "command", "builtin"}
-	// declarers take assignments as their arguments.
-	declarers = []string{"export", "declare", "typeset", "readonly", "local"}
+	// keywords may stand before a command. Loops can change a variable after its use, so they are not understood.
+	keywords = []string{"if", "then", "elif", "else", "fi", "{", "}", "!"}
+	loops    = []string{"while", "until", "do"}
+	// separators end a command that runs in the shell itself, and not in a copy of it.
+	separators = []string{"", "\n", ";", "&&", "||"}
+	// inertCommands change no variable. Any other name may be a builtin that does.
+	inertCommands = slices.Concat(plainPrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
+
+	// plainOption matches the options of a shell that change neither words nor variables.
+	plainOption  = regexp.MustCompile(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
+	scriptOption = regexp.MustCompile(`^-\w*c\w*$`)
+	// shellVariable matches those to which the shell itself gives a meaning or a value.
+	shellVariable = regexp.MustCompile(`^(_|IFS|PS4|(OLD)?PWD|S?RANDOM|SECONDS|LINENO|E?UID|PPID|BASH\w*)$`)
+
+	// These match the substitutions that assign nothing, and whose end is certain.
+	plainParameter = regexp.MustCompile(`^\w+((:?[-+?]|[#%])[\w.,:/*#%-]*)?$`)
+	plainCommand   = regexp.MustCompile(`^\(([^()'"\\#]|'[^'()]*'|"[^"()\\]*")*\)$`)
 )
 
 // etcdInScript finds the command that runs etcd. If there are several, as in the branches of an if, the last is
@@ -24,57 +37,87 @@ func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
 	const maxLaunches = 8
 	s, launches, scripted := newScript(text, env), 0, false
 	for s.rest != "" && launches < maxLaunches {
-		command := s.command()
-		for len(command) > 0 && slices.Contains(keywords, command[0].Text) {
+		command, operator := s.command()
+		env.presumeUnless(operator != "(" && !s.quoted)
+		for len(command) > 0 && slices.Contains(slices.Concat(keywords, loops), command[0].Text) {
+			env.presumeUnless(slices.Contains(keywords, command[0].Text))
 			command, scripted = command[1:], true
 		}
 
 		if its, runs := etcdInCommand(command, env); runs {
 			its.scripted = scripted
-			found, ok, launches = its, true, launches+1
+			found, ok = its, true
+			launches++
 			env.presumed = true // for any further one
-		} else if len(command) > 0 && !s.assign(command, scripted) {
+			continue
+		}
+
+		if len(command) > 0 && !s.follow(command, scripted || s.conditional) {
 			scripted = true
 		}
+		s.separate(command, operator)
 	}
 	return found, ok
 }
 
-// assign follows what a command does to variables, and returns false if it does more. After such a command, we no
+// separate notes what the operator after a command means for the later ones.
+func (s *script) separate(command []host.Word, operator string) {
+	s.env.presumeUnless(slices.Contains(separators, operator))
+
+	mayFail := slices.ContainsFunc(command, func(w host.Word) bool { return w.Unresolved })
+	if operator == "||" || (operator == "&&" && mayFail) {
+		s.conditional = true
+	}
+}
+
+// follow notes what a command does to variables, and returns false if it does more. After such a command, we no
 // longer know which of the others are run.
-func (s *script) assign(command []host.Word, conditional bool) bool {
+func (s *script) follow(command []host.Word, conditional bool) bool {
 	first := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) })
-	switch {
+	switch name := command[0].Text; {
 	case first < 0:
-	case command[first].Text == "set":
-		return true
-	case !slices.Contains(declarers, command[first].Text):
-		s.env.presumed = s.env.presumed || command[first].Unresolved || slices.Contains(changers, command[first].Text)
+		s.assign(command, false, conditional)
+	case name == "export":
+		s.assign(command[1:], true, conditional)
+	case name == "set":
+		for _, option := range command[1:] {
+			s.env.presumeUnless(plainOption.MatchString(option.Text))
+		}
+	default:
+		// A program has its own variables, but an assignment before a builtin may last.
+		isProgram := strings.HasPrefix(command[first].Text, "/")
+		s.env.presumeUnless(isProgram || slices.Contains(inertCommands, name))
 		return false
 	}
+	return true
+}
 
-	exported := command[0].Text == "export"
-	for _, w := range command {
-		switch name, _, _ := strings.Cut(w.Text, "="); {
-		case !isAssignment(w):
-			s.env.presumed = s.env.presumed || w.Unresolved || strings.HasPrefix(w.Text, "-")
-		case conditional, !exported && (strings.HasPrefix(name, "ETCD_") || strings.HasSuffix(strings.ToUpper(name), "_PROXY")):
+func (s *script) assign(assignments []host.Word, exported, conditional bool) {
+	for _, w := range assignments {
+		name, _, hasValue := strings.Cut(w.Text, "=")
+		readByEtcd := strings.HasPrefix(name, "ETCD_") || strings.HasSuffix(strings.ToUpper(name), "_PROXY")
+		switch {
+		case !variableName.MatchString(name), shellVariable.MatchString(name):
+			s.env.presumed = true
+		case !hasValue:
+		case conditional, readByEtcd && !exported:
 			s.env.setUnknown(w.Origin, name)
 		default:
 			s.env.set(w)
 		}
 	}
-	return true
 }
 
 // script is the part of a text for a shell that is still to be read.
 type script struct {
 	wordBuilder
 
-	rest       string
-	env        *environment
-	quoted     bool // within double quotes
-	redirected bool // the next word is a file, not an argument
+	rest        string
+	env         *environment
+	assigned    map[string]bool // by earlier words of the command
+	quoted      bool            // within double quotes
+	redirected  bool            // the next word is a file, not an argument
+	conditional bool            // later commands may be skipped
 }
 
 func newScript(text host.Word, env *environment) *script {
@@ -90,7 +133,8 @@ func (s *script) take(n int) string {
 
 // takeUntil returns the text before the next end, and passes over both.
 func (s *script) takeUntil(end string) string {
-	before, _, _ := strings.Cut(s.rest, end)
+	before, _, found := strings.Cut(s.rest, end)
+	s.env.presumeUnless(found || end == "\n")
 	s.take(len(before) + len(end))
 	return before
 }
@@ -101,8 +145,8 @@ func (s *script) takeWhile(among string) string {
 }
 
 // command returns the words up to the next operator, without redirections.
-func (s *script) command() []host.Word {
-	s.words = nil
+func (s *script) command() (_ []host.Word, operator string) {
+	s.words, s.assigned = nil, map[string]bool{}
 	for s.rest != "" {
 		switch c := s.take(1); {
 		case c == `\`:
@@ -111,7 +155,7 @@ func (s *script) command() []host.Word {
 			s.substitute()
 		case c == "`":
 			s.add(unresolved)
-			s.takeUntil("`")
+			s.env.presumeUnless(!strings.Contains(s.takeUntil("`"), `\`))
 		case c == `"`:
 			s.quoted = !s.quoted
 			s.add("")
@@ -124,27 +168,45 @@ func (s *script) command() []host.Word {
 			s.endWord()
 		case c == "#" && !s.begun:
 			s.takeUntil("\n")
-			return s.words
+			return s.words, "\n"
 		case c == "<", c == ">", c == "&" && strings.HasPrefix(s.rest, ">"):
 			s.redirect(c)
 		case strings.Contains("\n;&|()", c):
 			s.endWord()
-			s.env.presumed = s.env.presumed || (c == "(" && len(s.words) > 0) // It is a function, or an array.
-			return s.words
-		case strings.Contains("*?~", c), c == "{" && !strings.HasPrefix(s.rest, " "):
-			s.add(unresolved)
+			return s.words, c + s.takeWhile("&|")
 		default:
-			s.add(c)
+			s.addUnquoted(c)
 		}
 	}
 	s.endWord()
-	return s.words
+	return s.words, ""
+}
+
+// addUnquoted adds a character that may begin a pattern, or a list in braces.
+func (s *script) addUnquoted(c string) {
+	wholeWord := !s.begun && strings.IndexAny(s.rest, " \t\n") == 0
+	switch {
+	case wholeWord && (c == "{" || c == "["):
+		s.add(c)
+	case c == "{":
+		s.env.presumed = true
+		s.add(unresolved)
+	case c == "[" && strings.HasSuffix(s.text.String(), "://"): // No file matches an IPv6 URL.
+		s.add(c)
+	case strings.Contains("*?[~", c):
+		s.add(unresolved)
+	default:
+		s.add(c)
+	}
 }
 
 func (s *script) endWord() {
 	if s.begun && s.redirected {
 		s.redirected = false
 		s.drop()
+	}
+	if name, _, ok := strings.Cut(s.text.String(), "="); ok {
+		s.assigned[name] = true
 	}
 	s.end()
 }
@@ -172,47 +234,71 @@ func (s *script) redirect(first string) {
 	s.redirected, s.env.presumed = true, s.env.presumed || strings.HasPrefix(operator, "<<")
 }
 
-// substitute reads what follows a dollar sign. Only the value of a variable that we have is known.
-func (s *script) substitute() {
-	s.add("")
+// parameter reads what follows a dollar sign, and returns the name of the variable if it is no more than that.
+func (s *script) parameter() string {
 	name := s.takeWhile("ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz" + digits)
 	switch {
 	case name != "":
 	case strings.HasPrefix(s.rest, "{"):
 		name = s.takeUntil("}")[1:]
-		s.env.presumed = s.env.presumed || strings.ContainsAny(name, "={") // It assigns, or has others in it.
+		s.env.presumeUnless(plainParameter.MatchString(name))
 	case strings.HasPrefix(s.rest, "("):
+		from := s.rest
 		for depth := 0; s.rest != ""; {
 			c := s.take(1)
 			if depth += strings.Count(c, "(") - strings.Count(c, ")"); depth == 0 {
 				break
 			}
 		}
+		s.env.presumeUnless(plainCommand.MatchString(from[:len(from)-len(s.rest)]))
+	default:
+		s.env.presumed = true
 	}
+	return name
+}
 
-	value, alone := s.env.reference(name, false), s.text.Len() == 0
-	if (alone || strings.HasSuffix(s.text.String(), "=")) && value.Origin.Line > 0 {
+// substitute adds what a dollar sign stands for. Only the value of a variable that we have is known.
+func (s *script) substitute() {
+	alone := !s.begun
+	s.add("")
+	name, before := s.parameter(), s.text.String()
+	value := s.env.reference(name, false)
+	if (before == "" || strings.HasSuffix(before, "=")) && value.Origin.Line > 0 {
 		s.origin = value.Origin
 	}
+
+	isPattern := strings.ContainsAny(strings.ReplaceAll(value.Text, "://[", ""), "*?[")
 	switch {
-	case s.quoted, value.Text != "" && !strings.ContainsAny(value.Text, " \t\n*?"):
-		s.add(value.Text)
-	case !alone && value.Text == "":
-	case !alone, strings.ContainsAny(value.Text, "*?"):
+	case s.assigned[name]: // Whether the new value counts already depends on the command and on the shell.
 		s.add(unresolved)
-	default:
+	case s.quoted:
+		s.add(value.Text)
+	case !alone && strings.ContainsAny(value.Text, " \t\n"): // It is split, except in some assignments.
+		s.env.presumed = true
+		s.add(unresolved)
+	case isPattern:
+		s.env.presumeUnless(!strings.ContainsAny(value.Text, " \t\n"))
+		s.add(unresolved)
+	case alone:
 		s.addFields(value)
+	default:
+		s.add(value.Text)
 	}
 }
 
 // addFields adds the words of a variable without quotes, the last of which may go on.
 func (s *script) addFields(value host.Word) {
+	isBlank := func(r rune) bool { return strings.ContainsRune(" \t\n", r) }
 	s.drop()
-	for field := range strings.FieldsSeq(value.Text) {
+	for field := range strings.FieldsFuncSeq(value.Text, isBlank) {
 		s.endWord()
 		s.add(field)
 		if value.Origin.Line > 0 {
 			s.origin = value.Origin
 		}
+	}
+
+	if strings.TrimRightFunc(value.Text, isBlank) != value.Text {
+		s.endWord()
 	}
 }

@@ -87,12 +87,12 @@ func etcdIn(command []host.Word, env *environment) (_ launch, ok bool) {
 		return etcdInCommand(command, env)
 	}
 
+	_, readsFile := env.index["BASH_ENV"]
+	env.presumeUnless(!readsFile)
+
 	for i, option := range command[1:max(len(command)-1, 1)] {
-		if !strings.HasPrefix(option.Text, "-") {
-			continue
-		}
-		env.presumed = env.presumed || strings.ContainsAny(option.Text, "li") // It reads a profile.
-		if strings.Contains(option.Text, "c") && !strings.HasPrefix(option.Text, "--") {
+		env.presumeUnless(plainOption.MatchString(option.Text))
+		if scriptOption.MatchString(option.Text) {
 			return etcdInScript(command[i+2], env)
 		}
 	}
@@ -117,10 +117,11 @@ func etcdInCommand(command []host.Word, env *environment) (_ launch, ok bool) {
 	}
 
 	for i, w := range before {
+		followsEnv := i > 0 && slices.Contains([]string{"env", "exec"}, path.Base(before[i-1].Text))
 		if isAssignment(w) {
 			env.set(w)
-		} else if w.Unresolved || (strings.HasPrefix(w.Text, "-") && i > 0 && path.Base(before[i-1].Text) == "env") {
-			env.presumed = true // The options of env remove variables, or change the directory.
+		} else if w.Unresolved || (strings.HasPrefix(w.Text, "-") && followsEnv) {
+			env.presumed = true // The options of env and exec remove variables, or change the directory.
 		}
 	}
 	return launch{program: command[at].Text, settings: env.settings(args)}, true
