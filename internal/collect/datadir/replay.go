@@ -122,9 +122,9 @@ func (w *wal) rewind(r *host.Replay, dir string, db *Database) (found bool, err 
 			if intact && !slices.Contains(r.Snapshots, s.file()) {
 				r.Snapshots = append(r.Snapshots, s.file())
 			}
-		case !found && (intact || s.index == 0 || db.Version >= "3.7"):
+		case !found && (intact || s.index == 0 || ignoresSnapFiles(db.Version)):
 			found, r.From = true, s.index
-			if passed && (db.Version == "" || db.Version >= "3.7") {
+			if passed && (db.Version == "" || ignoresSnapFiles(db.Version)) {
 				r.Record = w.nextRecord(recordSnapshot, s.record)
 			}
 		}

@@ -230,6 +230,9 @@ func (w *wal) apply(record []byte) error {
 	return nil
 }
 
+// ignoresSnapFiles reports whether etcd of that version takes its snapshots from the log alone.
+func ignoresSnapFiles(version string) bool { return cluster.AtLeast(version, 3, 7, 0) }
+
 // newestSnapshot returns the raft index from which etcd replays the log: that of the newest
 // committed snapshot in it. Until etcd 3.6, that also needs an intact file in dir.
 func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
@@ -237,7 +240,7 @@ func (w *wal) newestSnapshot(dir, version string) (uint64, error) {
 		if s.index > w.Commit {
 			continue
 		}
-		if version >= "3.7" {
+		if ignoresSnapFiles(version) {
 			return s.index, nil
 		}
 

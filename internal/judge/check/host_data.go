@@ -131,6 +131,7 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 	// The list of a member without a quorum may be from before this one was added.
 	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
 	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.Listed(in.list, stored.ID).PeerURLs == nil
+	onlyDatabaseLost := stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0
 
 	switch {
 	case stored.Removed, dropped:
@@ -142,7 +143,7 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 	case knownBinary && knownData && binary.Compare(data.Minor()) < 0:
 		in.add(EtcdOlderThanData, stopsStart, nil, "%s has data of a cluster of version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
-	case stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0 && in.Minor() < "3.7":
+	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
 		// Without a .snap file, these versions build the database again by themselves.
 	case stored.Gap != "":
 		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)

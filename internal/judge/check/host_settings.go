@@ -97,6 +97,11 @@ func (in *inspection) minor() string {
 	return ""
 }
 
+// newerThan reports whether the member is known to have the flags of a later minor version.
+func (in *inspection) newerThan(minor string) bool {
+	return slices.Index(host.Minors, in.minor()) > slices.Index(host.Minors, minor)
+}
+
 func (in *inspection) knows(flag string) bool {
 	minors := host.MinorsWith(flag)
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
@@ -138,7 +143,7 @@ func (in *inspection) hint(s host.Setting) string {
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
 	case stable != s.Name && in.knows(stable):
 		return "; it is now " + spell(stable)
-	case len(minors) > 0 && stable != s.Name && minors[0] < in.minor():
+	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
 		return "; only " + display.List(minors) + " had it, and --feature-gates has replaced most such switches"
 	case len(minors) > 0:
 		return "; it is in " + display.List(minors)
