@@ -174,9 +174,10 @@ func (in *inspection) checkCombinations() {
 		}
 	}
 
-	// Only the flag has a default in 3.5.
+	// Only the flag has a default mode in 3.5. Without a mode, etcd ignores a plain number, but rejects a duration.
 	retention := settings.Get("auto-compaction-retention")
-	compacts := strings.ContainsAny(settings.Value(retention.Name), "123456789")
+	period, err := time.ParseDuration(settings.Value(retention.Name))
+	compacts := err == nil && period != 0
 	if in.minor() == "3.5" && retention.Form == host.Key && compacts && settings.Get("auto-compaction-mode").Value.Absent() {
 		in.reject(SettingsConflict, retention, "Add auto-compaction-mode: periodic beside it", "%v needs auto-compaction-mode, which is not set", retention)
 	}

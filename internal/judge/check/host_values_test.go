@@ -70,11 +70,12 @@ var valueCases = hostCases{
 		{name: "only discovery", given: all(without("initial-cluster"), flags("--discovery-srv=example.invalid"))},
 		{
 			name:  "a retention without a mode in a file of 3.5",
-			given: all(neverStarted, release("3.5.21"), configFile("auto-compaction-retention: '8'")), finds: critical,
+			given: all(neverStarted, release("3.5.21"), configFile("auto-compaction-retention: 8h")), finds: critical,
 			says: "auto-compaction-mode",
 		},
-		{name: "the same as a flag", given: all(neverStarted, release("3.5.21"), flags("--auto-compaction-retention=8"))},
-		{name: "the same in 3.6", given: configFile("auto-compaction-retention: '8'")},
+		{name: "the same as a flag", given: all(neverStarted, release("3.5.21"), flags("--auto-compaction-retention=8h"))},
+		{name: "the same in 3.6", given: configFile("auto-compaction-retention: 8h")},
+		{name: "a plain number in a file of 3.5", given: all(neverStarted, release("3.5.21"), configFile("auto-compaction-retention: '8'"))},
 	},
 	check.TokenSettingsInvalid: {
 		{name: "no method", given: flags("--auth-token=jwt,priv-key=" + secret), finds: critical, says: "sign-method"},

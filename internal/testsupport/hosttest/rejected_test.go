@@ -78,6 +78,13 @@ var doubtful = []string{
 	"initial-cluster=default=http://localhost:2380 discovery=http://127.0.0.1:1", "initial-cluster=a=http://localhost:2380 name=a discovery=http://127.0.0.1:1",
 	"initial-cluster=a=http://localhost:2380 name=a discovery-srv=example.invalid",
 	"initial-cluster=default=http://localhost:2380 discovery-endpoints=http://127.0.0.1:1",
+	"auto-compaction-retention='1'", "auto-compaction-retention='0'", "auto-compaction-retention='-1'", "auto-compaction-mode=Periodic",
+	"log-outputs=''", "cipher-suites=''", "cipher-suites=[]", "cors=[a]", "host-whitelist=[a]", "log-level=''", "logger=''", "auth-token=''",
+	"listen-peer-urls=''", "listen-metrics-urls=", "listen-client-http-urls=", "advertise-client-urls=", "initial-cluster=''",
+	"tls-max-version=1.3", "election-timeout=0", "max-wals=", "pre-vote=", "pre-vote='true'", "grpc-keepalive-interval=5s",
+	"listen-metrics-urls=http://:2381", "listen-metrics-urls=http://node-a:2381", "listen-metrics-urls=http://LOCALHOST:2381",
+	"listen-metrics-urls=http://127.0.0.1:http", "listen-metrics-urls=http://127.0.0.1:2381/metrics", "listen-client-http-urls=http://:2382",
+	"advertise-client-urls=http://127.0.0.1:2379/", "advertise-client-urls=http://127.0.0.1", "initial-cluster-token=1",
 }
 
 // wrongStarts returns those that are doubtful, and one of every so many flags with a wrong value in each form.
@@ -91,7 +98,17 @@ func wrongStarts(every int) (all []start) {
 		if i%every == 0 && name != "config-file" {
 			all = append(all, inEachForm(name+"={8GB: 1}")...)
 			all = append(all, start{flags: []string{"--" + name + "=1"}, variables: []string{variableOf(name) + "="}})
+			all = append(all, plausibleKeys(name)...)
 		}
+	}
+	return all
+}
+
+// plausibleKeys returns files that give a key a type that it may have, although its flag suggests another.
+func plausibleKeys(name string) (all []start) {
+	values := map[host.Kind][]string{host.Other: {"1", "[a]"}, host.URLs: {"[]"}, host.Duration: {"5s"}, host.Unsigned: {"-1"}}
+	for _, value := range values[host.KindOf(name)] {
+		all = append(all, start{flags: []string{"--config-file=/run/etcd.yml"}, file: name + ": " + value + "\n"})
 	}
 	return all
 }
