@@ -89,6 +89,9 @@ func findOtherData(s *search, m *cluster.Member) {
 // findTheMinority leaves the choice to ctl repair corrupt, which compares the hashes itself, so that
 // no step has to guess which member is corrupt.
 func findTheMinority(s *Situation, _ Finding) []display.Step {
+	if s.LogAlone {
+		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not rely on the member that the log names.")
+	}
 	if s.alarm(cluster.Corrupt) {
 		return do("Do not disarm the alarm with etcdctl, and do not rely on the member that it names. This command compares the members' data. "+
 			"It prints how to replace a member that differs from the majority, and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))

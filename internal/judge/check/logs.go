@@ -29,6 +29,14 @@ type LoggedMember struct {
 	onThisHost                   bool   // so its label is its name
 }
 
+// mayBe reports whether two logs can be of one member. Names come first, because a member that is replaced gets another ID.
+func (w LoggedMember) mayBe(other LoggedMember) bool {
+	if w.Name != "" && other.Name != "" {
+		return w.Name == other.Name
+	}
+	return w.ID == "" || other.ID == "" || w.ID == other.ID
+}
+
 // WithOwn adds the log of a member of this host, which is known to be its writer.
 func (l Logs) WithOwn(own Logs, name string) Logs {
 	writer := LoggedMember{}

@@ -30,6 +30,9 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 	{
 		ID: MissingSnapshot, Meaning: "The database of a member is missing, or older than its last raft snapshot.",
 		Steps: leastLoss(func(s *Situation, f Finding) []display.Step {
+			if s.LogAlone {
+				return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup."))
+			}
 			return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup: move it away first."))
 		}),
 	},
@@ -51,6 +54,10 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 const proxyRejects = "a proxy has answered for its peers with 403 Forbidden: add their addresses to its NO_PROXY."
 
 func addAgain(s *Situation, f Finding) []display.Step {
+	if s.LogAlone {
+		return diagnoseFirst("Keep its data. If the member list still has its ID, " + proxyRejects)
+	}
+
 	step, platformReplaces := s.where().Replace()
 	if !platformReplaces {
 		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
@@ -66,6 +73,10 @@ func addAgain(s *Situation, f Finding) []display.Step {
 // recoverData chooses between replacing a member and recovering the cluster. The step for the cluster
 // names no member, so a plan has it only once.
 func recoverData(s *Situation, f Finding) []display.Step {
+	if s.LogAlone {
+		return diagnoseFirst("Keep the data directory of every member.")
+	}
+
 	lost := s.withoutData()
 	voters, known := s.voters().Get()
 	name := s.nameOf(f.Member)
@@ -126,21 +137,31 @@ func (s *Situation) repairQuorum() (text, command string) {
 	}
 }
 
-// withoutData counts the members whose logs show that their data is unusable. It takes the labels of
-// the logs, which tell members apart even if none of them answers.
+// withoutData returns how many members at least have unusable data. Two logs may be of one member, so
+// both count only if their writers are known to differ.
 func (s *Situation) withoutData() int {
-	var labels []string
-	for _, f := range s.Logs.Findings {
-		if f.dataIsLost() && s.Logs.mayBeVoterThatIsDown(&s.Verdict, f.Member) && !slices.Contains(labels, f.Member) {
-			labels = append(labels, f.Member)
+	var counted []LoggedMember
+	count := func(w LoggedMember, live *cluster.Member) {
+		if live != nil && live.ID != 0 {
+			w.ID = live.ID.String()
+			w.Name = cmp.Or(cluster.Listed(s.Verdict.List, live.ID).Name, w.Name)
+		}
+		if !slices.ContainsFunc(counted, w.mayBe) {
+			counted = append(counted, w)
 		}
 	}
+
 	for _, f := range s.findings {
-		if f.Source == Host && f.dataIsLost() && !slices.Contains(labels, f.Member) {
-			labels = append(labels, f.Member)
+		if f.Source == Host && f.dataIsLost() {
+			count(LoggedMember{Name: f.Member}, s.member(f.Member))
 		}
 	}
-	return len(labels)
+	for _, f := range s.Logs.Findings {
+		if f.dataIsLost() && s.Logs.mayBeVoterThatIsDown(&s.Verdict, f.Member) {
+			count(s.Logs.writer(f.Member), s.Logs.live(&s.Verdict, f.Member))
+		}
+	}
+	return len(counted)
 }
 
 // tooManyWithoutData reports whether the other members are too few for a quorum.

@@ -22,6 +22,8 @@ type Situation struct {
 	Host *host.Host // nil unless this machine was looked at
 	// InDiagnose says that diagnose has just asked the members, so that no step may lead back to it.
 	InDiagnose bool
+	// LogAlone says that no member was asked. A log may be old or incomplete, so no step may give up data.
+	LogAlone bool
 
 	findings []Finding
 	site     platform.Site
@@ -180,3 +182,9 @@ func (s *Situation) readLog(text string) []display.Step {
 
 // askMembers leads from a log to the state of the cluster now.
 const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"
+
+// diagnoseFirst stands in for the steps that give up data, if only a log calls for them.
+func diagnoseFirst(caution string) []display.Step {
+	return do(caution+" A log does not show the state of the cluster now. This asks the members, and prints the repair that fits:",
+		askMembers+" --log=FILE")
+}

@@ -73,7 +73,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 	}
 
 	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfReleases(running, check.Log)))
-	all = check.Advise(all, check.Situation{Logs: l, Config: config.Cluster{Site: site}})
+	all = check.Advise(all, check.Situation{Logs: l, LogAlone: true, Config: config.Cluster{Site: site}})
 	faults, _ := check.Split(all)
 	plan = check.Plan(faults)
 

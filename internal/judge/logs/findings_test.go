@@ -46,7 +46,8 @@ func TestStepsAreForAllMembers(t *testing.T) {
 			logs = append(logs, begins("m"+strconv.Itoa(i), "3.7.3")+c.voters+damaged)
 		}
 
-		plan := fmt.Sprint(explain(t, logs...).Steps)
+		l := explain(t, logs...).Evidence
+		plan := fmt.Sprint(check.Plan(check.Advise(l.Findings, check.Situation{Logs: l, InDiagnose: true})))
 		if strings.Count(plan, "member replace") != c.replace || strings.Count(plan, "repair quorum --data-dir") != c.recover {
 			t.Errorf("%s: %s", name, plan)
 		}

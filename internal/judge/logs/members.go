@@ -52,7 +52,7 @@ type member struct {
 // resolved returns the member under which the lines of m are reported.
 func (m *member) resolved() *member {
 	if m.same != nil {
-		return m.same
+		return m.same.resolved()
 	}
 	return m
 }

@@ -239,7 +239,7 @@ func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 	for i, r := range mostFirst(a.warnings) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
 		if m := r.meaning; m != nil {
-			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l})[0]
+			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})[0]
 			w.ID, w.Meaning, w.Harmless = m.id, m.sentences()+" Next: "+advised.Steps[0].String(), m.harmless
 		}
 		if !w.Harmless {

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -108,6 +108,7 @@ func (a *Analysis) Report() (Report, error) {
 			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defrag.at)))
 		}
 	}
+	a.members.joinUnidentified()
 	for _, m := range a.members.labelled() {
 		r.Members = append(r.Members, Member{Label: m.label, ID: printable(m.id), Version: printable(m.version), Lines: m.lines})
 	}
@@ -119,7 +120,7 @@ func (a *Analysis) Report() (Report, error) {
 	r.Findings, r.Versions = r.Findings[:min(len(found), shownFindings)], append([]check.Finding{}, r.Versions...)
 
 	r.Timeline = a.reportTimeline()
-	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.notes(r, len(found)))
+	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.members.notesOnIdentity(), a.notes(r, len(found)))
 	a.summarize(&r)
 
 	r.Evidence.Notes = a.notesOnInput()
@@ -316,7 +317,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add(hasCallers, "Callers are logged from 300 ms. "+
 		"On Kubernetes they are the API servers, whose audit log has the client; for HTTP clients, it is etcd itself.")
 
-	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return strings.HasPrefix(m.Version, "3.7") })
+	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.AtLeast(m.Version, 3, 7, 0) })
 	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes uses for lists from 1.37: large reads may be missing here.")
 	return notes
 }

@@ -1,0 +1,94 @@
+package logs
+
+import (
+	"cmp"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// etcd often ends before it logs its ID. This file keeps such a log from passing for that of a further member.
+
+// joinUnidentified gives each log without an ID to a member that has the same name, or the same series of files.
+func (ms *members) joinUnidentified() {
+	for _, m := range slices.Backward(ms.distinct()) {
+		if m.id != "" {
+			continue
+		}
+
+		candidates := slices.DeleteFunc(ms.distinct(), func(other *member) bool { return other == m || !m.continues(other) })
+		if len(candidates) == 0 {
+			continue
+		}
+
+		// A member that was replaced has had several IDs.
+		nearest := slices.MinFunc(candidates, func(a, b *member) int {
+			return cmp.Compare(a.lastAt.Sub(m.lastAt).Abs(), b.lastAt.Sub(m.lastAt).Abs())
+		})
+		nearest.absorb(m)
+	}
+}
+
+// continues reports whether something shows that two logs have one writer, and nothing contradicts it.
+func (m *member) continues(other *member) bool {
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	switch {
+	case differ(m.name, other.name), differ(m.source, other.source), differ(m.clusterID, other.clusterID):
+		return false
+	case m.name == other.name && m.name != "" && m.name != "default":
+		return true
+	}
+	return m.file != other.file && seriesOf(m.file) == seriesOf(other.file)
+}
+
+var (
+	rotationSuffix = regexp.MustCompile(`\.log([.-][\d-]+)?(\.(gz|zst|bz2))?$`)
+	restartOfPod   = regexp.MustCompile(`(_[^/]+/[^/]+)/\d+\.log$`)
+)
+
+// seriesOf returns the part of a path that stays when a log is rotated, or when the kubelet restarts a container.
+func seriesOf(file string) string {
+	file = rotationSuffix.ReplaceAllString(filepath.ToSlash(file), ".log")
+	return restartOfPod.ReplaceAllString(file, "$1")
+}
+
+// absorb reports the lines of other under m.
+func (m *member) absorb(other *member) {
+	other.same = m
+	m.lines += other.lines
+	m.voters = max(m.voters, other.voters)
+
+	earlier, later := m, other
+	if m.lastAt.After(other.lastAt) {
+		earlier, later = other, m
+	}
+	m.name = cmp.Or(later.name, earlier.name)
+	m.source = cmp.Or(later.source, earlier.source)
+	m.version = cmp.Or(later.version, earlier.version)
+	m.clusterID = cmp.Or(later.clusterID, earlier.clusterID)
+	m.paths = cmp.Or(later.paths, earlier.paths)
+	m.forced = cmp.Or(later.forced, earlier.forced)
+
+	m.startedAt = cmp.Or(later.startedAt, earlier.startedAt)
+	m.readyAt = cmp.Or(later.readyAt, earlier.readyAt)
+	m.fatalAt = cmp.Or(later.fatalAt, earlier.fatalAt)
+	m.lastAt = later.lastAt
+}
+
+// notesOnIdentity names the logs that only their files tell apart from the others.
+func (ms *members) notesOnIdentity() []string {
+	distinct := ms.distinct()
+	var labels []string
+	for _, m := range distinct {
+		if cmp.Or(m.id, m.name, m.source) == "" {
+			labels = append(labels, m.label)
+		}
+	}
+
+	if len(labels) == 0 || len(distinct) == 1 {
+		return nil
+	}
+	return []string{"No member ID or name is in " + display.List(labels) + ", so several of the logs may be of one member."}
+}
