@@ -143,7 +143,7 @@ func logOf(ctx context.Context, analysis *logs.Analysis, amount local.Amount, me
 
 	report, err := analysis.Report()
 	if err != nil {
-		return logs.Report{}, cmp.Or(failure, errors.New("it has no line of etcd"))
+		return logs.Report{Evidence: check.Logs{Fatal: analysis.FatalLines()}}, cmp.Or(failure, errors.New("it has no line of etcd"))
 	}
 	return report, failure
 }

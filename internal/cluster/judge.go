@@ -34,6 +34,7 @@ func Judge(o Observation) Verdict {
 	v.lags()
 	v.alarms(o.Answers)
 	v.failures(o, r)
+	v.recordResponders(o.Answers)
 	v.blindSpots(o, list)
 	return v
 }

@@ -44,6 +44,8 @@ type Verdict struct {
 	List []ListedMember
 	// Truncated: the member list exceeds the limit, so some members have no series.
 	Truncated bool
+
+	responders []Responder
 }
 
 // SplitBrain has one value for each kind of split brain.

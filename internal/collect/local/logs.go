@@ -165,7 +165,7 @@ func unitState(ctx context.Context, name string) state {
 
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NeedDaemonReload", "--", name+".service")
+	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NRestarts,NeedDaemonReload", "--", name+".service")
 	if err != nil {
 		return state{text: "The state of its unit is unknown: " + err.Error()}
 	}
@@ -174,14 +174,28 @@ func unitState(ctx context.Context, name string) state {
 	for line := range strings.FieldsSeq(string(out)) {
 		properties = append(properties, host.Word{Text: line})
 	}
-	active, result := properties.value("ActiveState"), properties.value("Result")
+	active := properties.value("ActiveState")
 	s := state{tried: active != "inactive" && active != "", active: active == "active"}
 	s.outdated = properties.value("NeedDaemonReload") == "yes"
 	if active != "" {
-		s.text = "Its unit is " + active
-	}
-	if result != "success" && result != "" {
-		s.text += ", and has last ended with " + result + ", status " + properties.value("ExecMainStatus")
+		s.text = "Its unit is " + active + lastEnd(properties)
 	}
 	return s
+}
+
+// lastEnd says how the process of a unit has last ended, and how often systemd has restarted it.
+func lastEnd(properties variables) (text string) {
+	status := properties.value("ExecMainStatus")
+	switch result := properties.value("Result"); result {
+	case "", "success":
+	case "signal", "core-dump":
+		text = ", and has last ended with signal " + status
+	default:
+		text = ", and has last ended with " + result + ", status " + status
+	}
+
+	if restarts := properties.value("NRestarts"); restarts != "" && restarts != "0" {
+		text += "; restarts by systemd: " + restarts
+	}
+	return text
 }

@@ -256,7 +256,7 @@ func checkIdentity(a *cluster.Answer) {
 	if a.Wanted == 0 || id.Member == 0 || id.Member == a.Wanted {
 		return
 	}
-	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " answers there"}
+	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " of cluster " + id.Cluster.String() + " answers there"}
 	a.Status, a.StatusFailure = nil, &f
 	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
 // Explanation is what the findings add to one alert, whether or not that fires.
@@ -206,18 +205,17 @@ func (s *Situation) firstStep(f Finding) string {
 		return "Follow the runbook."
 	}
 
+	s.beginsWithSize = false
 	steps := advise(s, f)
 	if len(steps) == 0 {
 		return ""
 	}
 
-	// The steps for a learner and for an odd quota begin with the size of a database, which keeps changing.
-	measured := func(d space.Database) bool { return strings.HasPrefix(steps[0].Text, d.Usage()) }
-	if f.ID.Check().Subject == Space && slices.ContainsFunc(space.Of(&s.Verdict, s.Quotas).Databases, measured) {
+	if s.beginsWithSize {
 		return "Run diagnose, which has the steps for this member."
 	}
-	if strings.HasSuffix(steps[0].Text, ":") {
-		return steps[0].Text + " see diagnose for the command."
+	if len(steps[0].Commands) > 0 {
+		return strings.TrimRight(steps[0].Text, ".:") + ": see diagnose for the command."
 	}
 	return steps[0].Text
 }

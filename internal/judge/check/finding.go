@@ -145,7 +145,16 @@ func (f Finding) saysTheSameAs(other Finding) bool {
 		return false
 	}
 
-	// A name as short as "a" is found only by the word before it, which may begin the sentence.
-	without := func(f Finding) string { return strings.Replace(f.Text, "ember "+f.Member, "", 1) }
-	return f.Member != "" && other.Member != "" && f.Member != other.Member && without(f) == without(other)
+	if f.Member == "" || other.Member == "" || f.Member == other.Member {
+		return false
+	}
+
+	// A name as short as "a" is also a part of other words, so each place is tried.
+	for i := range f.Text {
+		rest, named := strings.CutPrefix(f.Text[i:], f.Member)
+		if named && f.Text[:i]+other.Member+rest == other.Text {
+			return true
+		}
+	}
+	return f.Text == other.Text
 }

@@ -155,7 +155,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	}
 
-	return []display.Step{site.Do("Nothing that was read shows why. Unless it was stopped on purpose, start it, and run this command again:",
+	return []display.Step{site.Do("Unless it was stopped on purpose, correct any error that its log ends with, start it, and run this command again:",
 		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
 }
 

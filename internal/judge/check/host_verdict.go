@@ -95,8 +95,10 @@ func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
 func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cluster.Opt[int]) Health {
 	var first, last []Finding
 	var blind *Finding
+	var inspected []*inspection
 	for _, m := range here.Members {
 		in := inspect(here, m, e)
+		inspected = append(inspected, in)
 		size := in.clusterSize(voters)
 		certain, rest := in.findings(e, size)
 		certain, rest, logged = in.besideLog(certain, rest, logged)
@@ -137,6 +139,13 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		last = append(last, endedContainers(here)...)
 	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
+	for _, in := range inspected {
+		if !has(h.Findings, ClientURLLocal) {
+			h.Findings = append(h.Findings, in.localClientURLs(e)...)
+		}
+		h.Findings = in.withSettings(h.Findings)
+	}
+
 	hintAtForcedStart(h.Findings, &e.Verdict)
 	for i, f := range h.Findings { // From the host of a member, we see the peer ports as it does.
 		h.Findings[i].harms = f.harms || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
@@ -194,6 +203,9 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
 	f.Text = fmt.Sprintf("Member %s runs, but does not answer us in time. It may be waiting for a quorum of its %d voting members "+
 		"or for their data, or it is overloaded or hangs.", in.label(), size)
+	if in.State != "" {
+		f.Figures = []string{in.State}
+	}
 	return []Finding{f}
 }
 

@@ -20,6 +20,7 @@ type Logs struct {
 	Notes    []string         // on what could not be read
 	Paths    []string         // of the logs, and of the data that they name, which may show the platform
 	Repeated []string         // the errors with which they end, and that belong to no finding
+	Fatal    []string         // the last fatal line of each program that runs etcd, such as k3s
 }
 
 // LoggedMember is the writer of a log.
@@ -60,6 +61,7 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 	return Logs{
 		Findings: slices.Concat(l.Findings, findings), LastSeen: slices.Concat(l.LastSeen, own.LastSeen), Members: append(slices.Clip(l.Members), writer),
 		Voters: cmp.Or(l.Voters, own.Voters), Notes: slices.Concat(l.Notes, own.Notes), Paths: l.Paths, Repeated: repeated,
+		Fatal: slices.Concat(l.Fatal, own.Fatal),
 	}
 }
 

@@ -47,7 +47,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 			showStatus),
 	},
 	{
-		ID: MemberUnknown, Meaning: "A member was never reached, rejects our requests, or returns its status too late.", Needs: []Source{ClientAPI},
+		ID: MemberUnknown, Meaning: "A member returns no status, and nothing proves that it is down.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
 		NoAlert: onlyUnknown,
 	},
@@ -84,8 +84,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	case cluster.IsTrue(m.Partition):
 		s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s answers, but appears to be cut off from its peers.", m.Label)
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
-		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
-			"It is not known whether member %s is up: it was never reached, or it rejects our requests.", m.Label)
+		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
@@ -101,6 +100,24 @@ func findMemberState(s *search, m *cluster.Member) {
 	if len(s.found) > before {
 		s.found[before].learner, s.found[before].silent = m.Learner, s.hostIsSilent(m)
 	}
+}
+
+// whyUnknown says what our requests to a member have met.
+func (e *Evidence) whyUnknown(m *cluster.Member) string {
+	switch failed := e.failedAt(m); {
+	case e.displaced(m):
+		return "another cluster answers at its address"
+	case allFailWith(failed, cluster.ReasonWrongMember):
+		return "another member answers at its address"
+	case len(failed) > 0:
+		return "our requests to it fail"
+	}
+	return "no endpoint is known to lead to it"
+}
+
+// displaced reports whether another cluster answers at the address of a member.
+func (e *Evidence) displaced(m *cluster.Member) bool {
+	return slices.ContainsFunc(cluster.Responders(&e.Verdict), func(r cluster.Responder) bool { return r.InPlaceOf == m.ID })
 }
 
 // hostIsSilent reports whether neither the peer port nor an endpoint of a member has given a sign of life.
@@ -216,10 +233,13 @@ func reachAllMembers(s *Situation, f Finding) []display.Step {
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
 		return append(steps, s.lookAtMember(onHost(f.Member)+", see what holds its database, such as a slow disk or a defragmentation:", showDisk))
 	}
-	if len(s.Configured) >= len(s.Verdict.List) {
+
+	// Another endpoint would only lead to the other cluster again.
+	displaced := slices.ContainsFunc(s.Verdict.Members, func(m cluster.Member) bool { return f.canReach(m.Label) && s.displaced(&m) })
+	if len(s.Configured) >= len(s.Verdict.List) || displaced {
 		return steps
 	}
-	return append(steps, display.Do("A member that was never reached may be down, or advertise an address that does not work from here. "+
+	return append(steps, display.Do("A member whose state is unknown may be down, or advertise an address that does not work from here. "+
 		"Pass one endpoint for each of these members:", showMembers))
 }
 

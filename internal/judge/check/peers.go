@@ -40,7 +40,7 @@ var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClose
 		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("If it has moved"),
 	},
 	{
-		ID: ClientURLLocal, Meaning: "A member that we reach over the network advertises only addresses of each client's own host.",
+		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses of each client's own host.",
 		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that its clients reach."),
 	},
 	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
@@ -122,11 +122,18 @@ func findLocalURLs(s *search, m *cluster.Member) {
 	remote := len(s.Configured) > 0 && !slices.ContainsFunc(s.Configured, isLocal)
 	switch {
 	case allLocal(listed.ClientURLs) && remote:
-		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which leads each client to its own host. Clients that take "+
-			"their endpoints from the member list, as Patroni and Milvus do, then fail or call it unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
+		findLocalClientURL(s, m)
 	case allLocal(listed.PeerURLs) && !allLocal(listed.ClientURLs):
 		s.add(PeerURLLocal, cluster.Info, m.Label, "Member %s has the peer URL %s, which leads nowhere from other machines, so no member can join "+
 			"from there, and adding a voting one costs the quorum. New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
+	}
+}
+
+// findLocalClientURL is for a cluster that is known to serve other hosts.
+func findLocalClientURL(s *search, m *cluster.Member) {
+	if listed := cluster.Listed(s.Verdict.List, m.ID); allLocal(listed.ClientURLs) {
+		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which leads each client to its own host. Clients that take "+
+			"their endpoints from the member list, as Patroni and Milvus do, then fail or call it unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
 	}
 }
 

@@ -47,10 +47,11 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown, MemberWaitsForPeers},
-		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
+		Steps: func(s *Situation, f Finding) []display.Step {
+			find := display.Do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
 				" This prints the ClusterID of each endpoint:",
 				s.ctl("endpoint status -w fields"))
+			return append(s.joinInstead(f.Member), find)
 		},
 	},
 	{
@@ -118,7 +119,8 @@ func findSplit(s *search) {
 			"Two leaders are serving at the same time: the cluster has split in two, and the data of the halves is diverging.")
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
-		s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
+		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
+		f.Figures = whoAnswered(v)
 	}
 }
 
@@ -166,6 +168,9 @@ func failures(failed []cluster.EndpointFailure) (figures []string) {
 	const shown = 3
 	for _, f := range failed {
 		figure := cluster.SafeEndpoint(f.Endpoint) + ": " + f.Failure.Short()
+		if f.Failure.Reason == cluster.ReasonWrongMember {
+			figure += " (" + cluster.SafeEndpoint(f.Failure.Text) + ")"
+		}
 		if len(figures) < shown && !slices.Contains(figures, figure) {
 			figures = append(figures, figure)
 		}

@@ -72,10 +72,14 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	}
 
 	steps := append(defragmentation(s, toDefragment), own...)
+	if !onlyFreePages {
+		steps = append(compaction(s, first), steps...)
+	}
+	s.beginsWithSize = len(own) > 0 && len(own) == len(steps)
+
 	if onlyFreePages {
 		return steps
 	}
-	steps = append(compaction(s, first), steps...)
 	if known && !bySize && data <= survey.Largest().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}

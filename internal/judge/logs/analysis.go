@@ -40,6 +40,8 @@ type Analysis struct {
 
 	clientErrors, warnings map[string]*repeats
 
+	fatalLine string // the last one of another program
+
 	from, to   time.Time
 	sequence   int64 // the number of entries so far
 	sampled    bool  // etcd has probably left out lines
@@ -83,6 +85,11 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 
 	if endsProcess(e) {
 		e.Level = etcdlog.Fatal
+	}
+
+	// A process that runs may be about to end as the last one did. Otherwise, only the last start counts.
+	if a.Process == nil && beginsProcess(e) {
+		a.fatalLine = ""
 	}
 
 	m := a.members.of(e)

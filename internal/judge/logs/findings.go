@@ -51,7 +51,7 @@ func explainedByStops(f Finding, urgent []Finding) bool {
 
 // evidence returns what other evidence can be combined with.
 func (a *Analysis) evidence(found []Finding) check.Logs {
-	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors()}
+	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines()}
 	for _, m := range a.members.distinct() {
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
 		l.Members = append(l.Members, check.LoggedMember{

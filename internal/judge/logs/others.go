@@ -20,6 +20,10 @@ var (
 
 // addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
 func (a *Analysis) addOtherLine(line, message []byte) bool {
+	if fatalLevel.Match(message) {
+		a.fatalLine = quoteLine(message)
+	}
+
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
 	elsewhere := failsElsewhere(line)
 	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line))

@@ -94,6 +94,21 @@ func TestOutage(t *testing.T) {
 	}
 }
 
+func TestUnrelatedAdviceWaitsDuringAFault(t *testing.T) {
+	old := checktest.Runs("3.6.8")
+	for _, seconds := range []float64{0.001, 3} {
+		r := reportOf(checktest.Of(old, old, old, old).With(checktest.ReadsTake(30, seconds, "m1")))
+		even := those(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
+
+		text := textOf(t, r)
+		for _, advice := range []string{r.Upgrades[0].To + " or later", r.Versions[0].Text, even.Steps[0].Text} {
+			if want := seconds < 1; strings.Contains(text, advice) != want {
+				t.Errorf("%q must be shown: %t\n%s", advice, want, text)
+			}
+		}
+	}
+}
+
 // Scripts that were written for a release find each finding in the list in which it was.
 func TestReleasedLists(t *testing.T) {
 	for id, list := range map[check.ID]func(Report) any{

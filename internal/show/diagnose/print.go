@@ -110,6 +110,9 @@ func (r Report) remarkSection(remarks []check.Finding) display.Section {
 	for _, f := range check.Folded(slices.DeleteFunc(slices.Clone(remarks), AboutVersions)) {
 		item := r.itemOf(f)
 		item.Details = slices.Clone(f.Figures)
+		if r.canWait(f) {
+			f.Steps = nil
+		}
 		for _, step := range r.withEnvironment(f.Steps) {
 			item.Details = slices.Concat(item.Details, []string{step.Text}, indented(step.Commands))
 		}
@@ -164,9 +167,19 @@ func (r Report) certificateSection() display.Section {
 	return s
 }
 
-// outage reports whether members are missing, which the reader has to deal with first.
-func (r Report) outage() bool {
-	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.ID.Has(check.Outage) })
+// urgent reports whether there is a fault that the reader has to deal with first, and that no upgrade repairs.
+func (r Report) urgent() bool {
+	return slices.ContainsFunc(r.Reasons, func(reason Reason) bool {
+		proven := reason.Severity != cluster.SeverityUnknown
+		return reason.Code.Has(check.Outage) || (proven && reason.Code.Check().Subject != check.Versions)
+	})
+}
+
+// canWait reports whether the steps of a remark would only distract from a fault. Those on the members, their
+// addresses and our access may bear on it in ways that no check sees.
+func (r Report) canWait(remark check.Finding) bool {
+	mayBear := slices.Contains([]check.Subject{check.Members, check.Peers, check.Access}, remark.ID.Check().Subject)
+	return r.urgent() && remark.Severity == cluster.Info && !mayBear
 }
 
 func (r Report) defectSection(remarks []check.Finding) display.Section {
@@ -174,7 +187,7 @@ func (r Report) defectSection(remarks []check.Finding) display.Section {
 	all := those(remarks, AboutVersions)
 	var steps []display.Step
 	for _, f := range all {
-		if f.Severity == cluster.Critical || !r.outage() {
+		if f.Severity == cluster.Critical || !r.urgent() {
 			item := r.itemOf(f)
 			item.Text += " " + f.Link
 			s.Items, steps = append(s.Items, item), append(steps, f.Steps...)
@@ -184,14 +197,14 @@ func (r Report) defectSection(remarks []check.Finding) display.Section {
 	left := len(all) - len(s.Items)
 	s.Items = append(s.Items, display.Steps(check.Plan([]check.Finding{{Steps: steps}}))...)
 	if left > 0 {
-		s.Items = append(s.Items, display.Item{Text: display.Count(left, "more finding") + " can wait until all members answer. --format=json lists all."})
+		s.Items = append(s.Items, display.Item{Text: display.Count(left, "more finding") + " can wait until the cluster is healthy. --format=json lists all."})
 	}
 	return s
 }
 
 func (r Report) upgradeSection() display.Section {
 	s := display.Section{Title: "Upgrades (as of " + r.VersionsAsOf + ")"}
-	if r.outage() {
+	if r.urgent() {
 		return s
 	}
 

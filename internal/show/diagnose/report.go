@@ -38,7 +38,7 @@ type Report struct {
 	Time        time.Time           `json:"time"`
 	Health      cluster.HealthState `json:"health"`
 	Summary     string              `json:"summary"`
-	Caution     string              `json:"caution,omitempty"` // what hurts clients now or at the next restart
+	Caution     string              `json:"caution,omitempty"` // what the health does not show
 	NextFailure string              `json:"next_failure"`      // what one more failure would mean
 	Findings    []check.Finding     `json:"findings"`          // the deepest cause of the worst fault first
 	Reasons     []Reason            `json:"reasons"`           // worst first
@@ -107,9 +107,10 @@ func New(in Input) Report {
 		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
-	r.Caution, r.NextFailure = health.Caution(), health.NextFailure(&v.Verdict)
+	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)
 
-	r.Findings = check.Advise(in.Logs.WithRepeated(health.Findings), check.Situation{
+	quoted := in.Logs.WithRepeated(check.WithLastWords(health.Findings, in.Logs))
+	r.Findings = check.Advise(quoted, check.Situation{
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	})
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)

@@ -266,6 +266,8 @@ func diagnoseAll(t *testing.T, m *Machine) []diagnosis {
 	if err := json.Unmarshal([]byte(out), &all); err != nil {
 		t.Fatalf("%v: %s%s", err, out, m.Read("/run/stderr"))
 	}
+
+	expectConsistent(t, m, out)
 	return all.Clusters
 }
 

@@ -62,8 +62,8 @@ func (m *member) awaits(what string, wanted func(diagnosis) bool) diagnosis {
 
 // calm is a cluster that works, and of whose log nothing is said but that a busy machine has made it slow.
 func calm(d diagnosis) bool {
-	return d.Health == "healthy" && d.Caution == "" && !slices.ContainsFunc(d.Findings, func(f check.Finding) bool {
-		return f.Source == check.Log && f.ID.Check().Subject != check.Causes
+	return d.Health == "healthy" && !slices.ContainsFunc(d.Findings, func(f check.Finding) bool {
+		return (f.Source == check.Log || f.Text == d.Caution) && f.ID.Check().Subject != check.Causes
 	})
 }
 

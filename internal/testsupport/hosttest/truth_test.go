@@ -1,12 +1,38 @@
 package hosttest
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	report "github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/staging"
 )
+
+// expectConsistent fails if the JSON of diagnose contradicts itself, or what explain finds in the journal.
+func expectConsistent(t *testing.T, m *Machine, diagnosed string) {
+	t.Helper()
+	var all struct{ Clusters []report.Report }
+	etcdtest.OK(t, json.Unmarshal([]byte(diagnosed), &all))
+
+	for _, r := range all.Clusters {
+		var explained struct{ Findings []check.Finding }
+		if len(all.Clusters) == 1 && len(r.Findings) > 0 && r.Findings[0].ID == check.MemberStopped {
+			// It prints nothing if the member has no journal.
+			out := m.Run("etcd-monitor explain --format=json " + Journal + " 2>/dev/null || true")
+			etcdtest.OK(t, json.Unmarshal([]byte(cmp.Or(out, "{}")), &explained))
+		}
+
+		for _, wrong := range staging.Inconsistencies(r, explained.Findings...) {
+			t.Error(wrong)
+		}
+	}
+}
 
 // holdAgainstTruth fails for each finding that the state of the member contradicts, or that is about something
 // which was not spoiled, wherever it stands in the report.

@@ -43,8 +43,9 @@ type Truth struct {
 	RealTime bool
 }
 
-// Report returns what the report claims against the truth.
+// Report returns what the report claims against the truth, or against itself.
 func (t Truth) Report(r diagnose.Report) (wrong []string) {
+	wrong = Inconsistencies(r)
 	for _, f := range r.Findings {
 		if !t.allows(f) {
 			wrong = append(wrong, fmt.Sprintf("%s was not staged: %s", f.ID, f.Text))

@@ -238,6 +238,9 @@ func (m Model) list(table [][]string) []Line {
 
 func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 	head = []Line{{Text: fmt.Sprintf("%s is %s.", r.Cluster, r.Health), Tone: r.Health}}
+	if r.Caution != "" {
+		head = append(head, wrap("Caution: "+r.Caution, width)...)
+	}
 	if len(r.Reasons) == 0 {
 		head = append(head, wrap(r.Summary, width)...)
 	}

@@ -1,0 +1,82 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// CautionFor returns what a reader must know beside the state of the cluster; "" if there is nothing.
+// Few findings decide that state, so the word healthy stands alone only if the rest of the evidence agrees.
+func CautionFor(h Health, e *Evidence) string {
+	if h.State != cluster.Healthy {
+		return h.Caution()
+	}
+	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentTrouble(h.Findings, e.Now), e.doubtAboutSpeed())
+}
+
+// firstWarning leaves out the lesser known defects, which nearly every release of etcd has.
+func firstWarning(findings []Finding, now time.Time) string {
+	for _, f := range findings {
+		warns := f.Severity == cluster.Critical || (f.Severity == cluster.Warning && f.ID != KnownDefect)
+		if warns && !f.over() {
+			return f.Sentence(now)
+		}
+	}
+	return ""
+}
+
+// recentTrouble returns a stall or crash that has ended, because an observation of seconds easily falls between two.
+func recentTrouble(findings []Finding, now time.Time) string {
+	for _, f := range findings {
+		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(Stops)
+		if f.ID == DiskWasSlow || (disturbed && now.Sub(f.Ended) < logLasts) {
+			return f.Sentence(now)
+		}
+	}
+	return ""
+}
+
+// doubtAboutSpeed returns why the members are not known to be fast, although no finding calls them slow.
+func (e *Evidence) doubtAboutSpeed() string {
+	var unmeasured []string
+	for i := range e.Verdict.Members {
+		m := &e.Verdict.Members[i]
+		if sign := e.signOfSlowness(m); sign != "" {
+			return sign
+		}
+		if _, measured := e.Reads[m.ID].Quantiles[0.5]; !measured && !m.Learner {
+			unmeasured = append(unmeasured, m.Label)
+		}
+	}
+
+	if len(unmeasured) == 0 {
+		return ""
+	}
+	return "The speed of " + display.List(unmeasured) + " was not measured: too few of our reads were answered."
+}
+
+// signOfSlowness returns a measurement that is bad, but not enough for a finding.
+func (e *Evidence) signOfSlowness(m *cluster.Member) string {
+	if stalls := e.Stalls[m.ID]; len(stalls) > 0 {
+		if last := stalls[len(stalls)-1]; e.Now.Sub(last.Ended) < logLasts {
+			return fmt.Sprintf("Member %s recently stalled for about %.1f s. %s", m.Label, last.Length.Seconds(), last.Why())
+		}
+	}
+
+	if median := e.Reads[m.ID].Quantiles[0.5]; e.exceeds(median, config.ThresholdMaxLatency) {
+		return fmt.Sprintf("Linearizable reads through member %s are slow: at least half took %s or longer.", m.Label, display.Seconds(median))
+	}
+
+	// A member that writes little has too few syncs for a percentile, even since its start.
+	digest := e.Digests[m.ID]
+	syncs := digest.HistogramIncrease(cluster.Digest{}, cluster.DigestWALFsync)
+	if long := syncs.Above(1); long >= fewSamples && !digest.SinceStart(0.99, cluster.DigestWALFsync).OK {
+		return fmt.Sprintf("Since member %s started, %d of its %d syncs to the disk took longer than 1 s.", m.Label, long, syncs.Count)
+	}
+	return ""
+}

@@ -1,0 +1,83 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// On the host of a member, we find what we would from elsewhere, and can also say where it is configured.
+
+// involved has the flags behind findings that do not come from the host.
+var involved = map[ID][]string{
+	ClientURLLocal:    {"advertise-client-urls"},
+	PeerURLLocal:      {"initial-advertise-peer-urls"},
+	PeerURLOdd:        {"initial-advertise-peer-urls"},
+	PeerPortClosed:    {"listen-peer-urls"},
+	ClusterIDMismatch: {"initial-cluster-state", "initial-cluster"},
+	DatabaseNearQuota: {"quota-backend-bytes"},
+	NeverCompacted:    {"auto-compaction-retention"},
+}
+
+// withSettings adds the settings that the member was given to the findings which involve them.
+func (in *inspection) withSettings(findings []Finding) []Finding {
+	findings = slices.Clone(findings)
+	for i, f := range findings {
+		if !in.Quotable() || !f.canReach(in.label()) {
+			continue
+		}
+
+		// Several sources may show the same fault.
+		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canReach(in.label()) }) {
+			continue
+		}
+
+		for _, flag := range involved[f.ID] {
+			if s := settingInUse(in.Member, flag); s.Value.Present() && s.Origin.File != host.Default {
+				findings[i].Figures = append(slices.Clip(findings[i].Figures), fmt.Sprintf("%s: %v is %s.", in.label(), s, s.Quoted()))
+			}
+		}
+	}
+	return findings
+}
+
+// settingInUse prefers the copy in the member's files, which has the line to edit.
+func settingInUse(m *host.Member, flag string) host.Setting {
+	used := m.InUse().Get(flag)
+	if written := m.Settings.Get(flag); written.Value == used.Value {
+		return written
+	}
+	return used
+}
+
+// localClientURLs finds what a client on another host would, if the member listens for such clients.
+func (in *inspection) localClientURLs(e *Evidence) []Finding {
+	onNetwork := slices.ContainsFunc(in.InUse().URLs("listen-client-urls"), func(u host.URL) bool {
+		socket, ok := u.Socket()
+		return ok && !socket.Addr().IsLoopback()
+	})
+	if !onNetwork || in.OwnNetwork {
+		return nil
+	}
+
+	s := search{Evidence: e}
+	eachMember(findLocalClientURL)(&s)
+	return s.found
+}
+
+// joinInstead returns a step for a member of this host that does not answer, and was told to found a cluster.
+func (s *Situation) joinInstead(label string) []display.Step {
+	m := s.onThisHost(label)
+	if m == nil || !m.Quotable() || runs(s.member(label)) {
+		return nil
+	}
+
+	state := settingInUse(m, "initial-cluster-state")
+	if state.Value.Unknown() || state.Value.Is("existing") {
+		return nil
+	}
+	return do(fmt.Sprintf("If %s was just added with `member add` and has never served, it has founded another cluster, because %v is not \"existing\". "+
+		"Only then: stop it, correct that setting, move its data directory aside, and start it.", label, state))
+}

@@ -1,0 +1,57 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Without a cause, a finding quotes its evidence.
+
+// WithLastWords adds the fatal lines and the errors of other programs to the first finding on a member that has
+// stopped serving for no known reason. They are no findings themselves, because they may be results or old.
+func WithLastWords(concluded []Finding, l Logs) []Finding {
+	i := slices.IndexFunc(concluded, func(f Finding) bool {
+		stopped := slices.Contains([]ID{Crashed, Killed, MemberStopped, ContainerEnds, MemberWaitsForPeers, Unreachable}, f.ID)
+		return stopped && !f.over() && f.ExplainedBy == ""
+	})
+	if i < 0 {
+		return concluded
+	}
+
+	var quotes []string
+	for _, line := range l.Fatal {
+		quotes = append(quotes, "Last fatal line in the log: "+line)
+	}
+
+	const enough = 4
+	for _, f := range l.Findings {
+		leftOut := f.ID.Check().Subject == ClientErrors && !has(concluded, f.ID)
+		if leftOut && f.Severity != cluster.Info && len(quotes) < enough {
+			quotes = append(quotes, fmt.Sprintf("In the log: %s [%s]", f.Text, f.ID))
+			quotes = append(quotes, f.Figures[:min(len(f.Figures), 1)]...)
+		}
+	}
+
+	concluded = slices.Clone(concluded)
+	concluded[i].Figures = slices.Concat(concluded[i].Figures, quotes)
+	return concluded
+}
+
+// whoAnswered returns one line for each cluster, with the endpoints at which it has answered.
+func whoAnswered(v *cluster.Verdict) (figures []string) {
+	for _, id := range v.ClusterIDs {
+		var endpoints []string
+		for _, r := range cluster.Responders(v) {
+			if r.Identity.Cluster == id {
+				endpoints = append(endpoints, cluster.SafeEndpoint(r.Endpoint))
+			}
+		}
+		if len(endpoints) > 0 {
+			figures = append(figures, fmt.Sprintf("The cluster %v answers at %s.", id, display.List(endpoints)))
+		}
+	}
+	return figures
+}
