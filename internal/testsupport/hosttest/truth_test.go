@@ -9,7 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	report "github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+	reports "github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/staging"
 )
@@ -17,7 +17,7 @@ import (
 // expectConsistent fails if the JSON of diagnose contradicts itself, or what explain finds in the journal.
 func expectConsistent(t *testing.T, m *Machine, diagnosed string) {
 	t.Helper()
-	var all struct{ Clusters []report.Report }
+	var all struct{ Clusters []reports.Report }
 	etcdtest.OK(t, json.Unmarshal([]byte(diagnosed), &all))
 
 	for _, r := range all.Clusters {
