@@ -201,8 +201,8 @@ type step struct {
 func steps(printed string) []step {
 	var all []step
 	for _, part := range regexp.MustCompile(`(?m)^# \d+\. `).Split(printed, -1)[1:] {
-		lines := strings.Split(strings.TrimSpace(part), "\n")
-		all = append(all, step{lines[0], lines[1:]})
+		text, block, _ := strings.Cut(strings.TrimSpace(part), "\n")
+		all = append(all, step{text, []string{block}})
 	}
 	return all
 }
@@ -262,8 +262,8 @@ func (s *site) recoverFromFirst(printed string) {
 	s.t.Helper()
 	for _, step := range steps(printed) {
 		for _, command := range step.commands {
-			if name := regexp.MustCompile(` member add m(\d) `).FindStringSubmatch(command); name != nil {
-				s.add(int(name[1][0]-'1'), command)
+			if name := regexp.MustCompile(`.* member add m(\d) .*`).FindStringSubmatch(command); name != nil {
+				s.add(int(name[1][0]-'1'), name[0])
 			} else if strings.HasPrefix(step.text, "On every other machine") {
 				s.run(1, command)
 				s.run(2, command)

@@ -1,6 +1,9 @@
 package display
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // afterSuccess begins a command that runs only if the one before it has succeeded, and otherwise passes the failure on.
 //
@@ -38,6 +41,17 @@ func All(commands ...string) string {
 // Require returns a command that fails with a message unless the condition holds.
 func Require(condition, message string) string {
 	return condition + " || { echo " + ShellQuote(message) + " >&2; false; }"
+}
+
+var required = regexp.MustCompile(`(?s)^(.*) \|\| \{ echo (.*) >&2; false; \}$`)
+
+// Required returns the condition and the quoted message of a result of [Require].
+func Required(command string) (condition, message string, ok bool) {
+	parts := required.FindStringSubmatch(command)
+	if parts == nil {
+		return "", "", false
+	}
+	return parts[1], parts[2], true
 }
 
 // InWords reports whether a command is only a description of what to do.

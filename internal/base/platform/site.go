@@ -152,12 +152,16 @@ func (s Site) ForceNewCluster(answers string) []string {
 
 // finally returns a command that runs undo after the others, also if they fail or are interrupted.
 func finally(undo string, commands ...string) string {
-	return "(trap " + quoted(undo+" || exit 1") + " EXIT; trap 'exit 1' HUP INT TERM; " + display.All(commands...) + ")"
+	lines := []string{"trap " + quoted(undo+" || exit 1") + " EXIT", "trap 'exit 1' HUP INT TERM"}
+	for _, command := range commands {
+		lines = append(lines, command+" || exit")
+	}
+	return "(\n" + strings.Join(display.Indented(lines...), "\n") + "\n)"
 }
 
 // Await returns a command that repeats another until it succeeds, for at least a minute.
 func Await(command string) string {
-	return "(for try in $(seq 60); do " + command + " >/dev/null && exit; sleep 1; done; false)"
+	return "(for _ in $(seq 60); do " + command + " >/dev/null && exit; sleep 1; done; false)"
 }
 
 // Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.

@@ -183,6 +183,11 @@ func underKubelet(p Platform) Platform {
 
 const inRancher = "/server/db/etcd"
 
+const (
+	moveDB       = `[ ! -e {db} ] || mv {db} "$(mktemp -d {db}.old.XXXX)"`
+	moveUnusedDB = "{unused} && { " + moveDB + "; }"
+)
+
 // rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
 func rancher(own Platform) Platform {
 	name := string(own.Name)
@@ -193,13 +198,12 @@ func rancher(own Platform) Platform {
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 
-	const moveAway = `{unused} && { [ ! -e {db} ] || mv {db} "$(mktemp -d {db}.old.XXXX)"; }`
 	reset := func(text, flags string) display.Step {
 		commands := append([]string{"# On every server:", once}, p.Stop...)
 		return display.Do(text, append(commands,
 			"# On one, whose configuration must not have the key server:",
 			once, strings.TrimSpace(name+" server{root} --cluster-reset "+flags), done, "systemctl start {unit}",
-			"# On the others:", once, moveAway, done, "systemctl start {unit}")...)
+			"# On the others:", once, moveUnusedDB, done, "systemctl start {unit}")...)
 	}
 
 	// With S3 in its configuration, the server would look for the file in the bucket.
@@ -208,6 +212,6 @@ func rancher(own Platform) Platform {
 	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "")
 	p.Replace = display.Do("Delete its node on a server that works. Then move its data away and start it, with the address of another server "+
 		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
-		moveAway, "systemctl start {unit}")...)
+		moveUnusedDB, "systemctl start {unit}")...)
 	return p
 }

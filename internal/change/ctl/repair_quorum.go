@@ -66,6 +66,8 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		if err != nil {
 			return err
 		}
+		restore.Guard = r.Restore.Guard
+
 		steps, err := restore.Steps()
 		if err != nil {
 			return err
@@ -80,7 +82,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 	if q.target.output == "json" {
 		err = printJSON(stdout, r)
 	} else {
-		_, err = io.WriteString(stdout, formatRecovery(&r)+formatSteps(site, r.SiteSteps))
+		_, err = io.WriteString(stdout, formatSteps(formatRecovery(&r), site, r.SiteSteps))
 	}
 	if len(r.Refusals) > 0 {
 		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))

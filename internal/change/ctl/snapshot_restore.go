@@ -81,7 +81,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(stdout, "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. To replace one member of a working cluster, use ctl member replace instead.\n"+formatSteps(site, steps))
+	const summary = "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. " +
+		"To replace one member of a working cluster, use ctl member replace instead.\n"
+	_, err = io.WriteString(stdout, formatSteps(summary, site, steps))
 	return err
 }
 
@@ -130,7 +132,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.bump(contents, stderr), PlanID: newPlanID(),
+		Bump: s.bump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.Outside()

@@ -88,25 +88,25 @@ func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 		return nil, err
 	}
 
-	switch own, ok := site.Restore(file); {
-	case !ok:
-		steps, err := r.Steps()
-		return stepsAt(site, steps), err
-	case r.Unpack != "":
-		return []display.Step{display.Do("Unpack the backup.", r.Unpack), own}, nil
-	default:
-		return []display.Step{own}, nil
+	if own := r.OwnSteps(site, file); own != nil {
+		return own, nil
 	}
+
+	steps, err := r.Steps()
+	return stepsAt(site, steps), err
 }
 
-// formatSteps returns the steps so that a shell ignores whatever is not a command.
-func formatSteps(site platform.Site, steps []display.Step) string {
+// allowComments comes before the first comment, which an interactive zsh would otherwise run.
+const allowComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
+
+// formatSteps returns the steps below a summary, so that a shell ignores whatever is not a command.
+func formatSteps(summary string, site platform.Site, steps []display.Step) string {
 	if len(steps) == 0 {
-		return ""
+		return summary
 	}
 
 	var b strings.Builder
-	b.WriteString("\n")
+	b.WriteString(allowComments + "\n" + summary + "\n")
 	if site.Known() {
 		b.WriteString(comment("These steps are for " + site.Title() + "."))
 	}
@@ -116,26 +116,24 @@ func formatSteps(site platform.Site, steps []display.Step) string {
 	b.WriteString(comment("If etcd runs with --wal-dir, first stop it, move that log to member/wal in its data directory, and remove the flag.\n" +
 		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing."))
 
+	follows := false
 	for i, s := range steps {
-		lines := s.Commands
-		if hasCommand(s) && slices.ContainsFunc(steps[:i], hasCommand) {
-			lines = append([]string{afterEarlierSteps}, lines...)
+		commands := s.Commands
+		if !slices.ContainsFunc(commands, display.IsBlock) {
+			commands = platform.Script(commands...)
 		}
 
 		b.WriteString("\n" + comment(fmt.Sprintf("%d. %s", i+1, s.Text)))
-		for _, command := range display.InOrder(lines...) {
+		for _, command := range commands {
+			isBlock := display.IsBlock(command)
+			if isBlock && follows {
+				command = display.Following(command)
+			}
+			follows = follows || isBlock
 			b.WriteString(command + "\n")
 		}
 	}
 	return b.String()
-}
-
-// afterEarlierSteps passes on the failure of an earlier step. It has a message, because the command that
-// failed may also be one that the operator has typed in between.
-var afterEarlierSteps = display.Require("[ $? = 0 ]", "Skipped, because the last command failed. To run this step anyway, first enter: true")
-
-func hasCommand(s display.Step) bool {
-	return slices.ContainsFunc(s.Commands, func(command string) bool { return !display.InWords(command) })
 }
 
 // newPlanID returns what tells the steps that are printed now from earlier ones.

@@ -15,12 +15,12 @@ type ManualStep struct {
 	commandsAt func(platform.Site) []string // nil if they are the same everywhere
 }
 
-// OnPlatform returns a step whose commands depend on what starts etcd. None of them runs after one has failed.
+// OnPlatform returns a step whose commands depend on what starts etcd. They become one [platform.Script].
 func OnPlatform(text string, commandsAt func(platform.Site) []string) ManualStep {
-	inOrder := func(site platform.Site) []string { return display.InOrder(commandsAt(site)...) }
+	script := func(site platform.Site) []string { return platform.Script(commandsAt(site)...) }
 	return ManualStep{
-		Text: text, commandsAt: inOrder,
-		Commands: inOrder(platform.Site{Name: platform.Systemd}), Kubeadm: inOrder(platform.Site{Name: platform.Kubeadm}),
+		Text: text, commandsAt: script,
+		Commands: script(platform.Site{Name: platform.Systemd}), Kubeadm: script(platform.Site{Name: platform.Kubeadm}),
 	}
 }
 

@@ -58,12 +58,11 @@ func (p *planner) onOthers() ops.ManualStep {
 	text := "On every other machine of the cluster than that of " + name + ", and NOT on that one, stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
 	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
-	isOut := display.Require(platform.Unlocked(p.DataDir)+" || "+p.stillLost(),
-		"The cluster has a quorum. Only if this etcd is not one of its members, stop it, and repeat this step.")
+	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isOther, isOut}, site.Stop(),
-			[]string{platform.MoveAway(p.DataDir), p.mark().Set()})
+		return slices.Concat(site.LogInPlace(), []string{p.mark().FirstRun(), isOther, hasRoom}, p.guard(site), site.Stop(),
+			platform.MoveAside(p.DataDir), []string{p.mark().Set()})
 	})
 }
 
@@ -75,18 +74,11 @@ func (p *planner) onSurvivor(text string, change []string, start func(platform.S
 		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
 	}
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
-	isNeeded := display.Require(p.stillLost(), "The cluster has a quorum, and needs no recovery. If you mean another, give its --endpoints.")
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().Absent(), isHere, isNeeded}, site.Stop(),
-			[]string{platform.Unused(p.DataDir)}, change, []string{p.mark().Set()}, start(site))
+		return slices.Concat(site.LogInPlace(), []string{p.mark().FirstRun(), isHere}, p.survivorRoom(), p.survivorGuard(site), site.Stop(),
+			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.mark().Set()}, start(site))
 	})
-}
-
-// stillLost returns the condition that the cluster has not begun to work again since the plan was printed. It also
-// holds on a machine that lacks etcd-monitor or the credentials, where a recovery must remain possible.
-func (p *planner) stillLost() string {
-	return "! " + p.Facts.Ctl(nil) + " get any-key </dev/null >/dev/null 2>&1"
 }
 
 func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
@@ -97,6 +89,12 @@ func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, 
 // comparedElsewhere reports whether the chosen source is another directory than the one from which etcd starts.
 func (p *planner) comparedElsewhere() bool {
 	return p.chosen.dir != nil && p.chosen.dir.Path != p.DataDir+"/member"
+}
+
+// hasOtherDirectory returns the condition that a machine has the chosen directory, and that etcd does not start from it.
+func (p *planner) hasOtherDirectory() string {
+	from := display.ShellQuote(p.chosen.dir.Path)
+	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.at("/member"))
 }
 
 // placeDirectory returns the commands that make the member start from the directory that was compared.
@@ -110,15 +108,16 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
 	chain := []string{
 		"rm -rf " + copied,
+		"begin_copy " + copied,
 		"cp -a -L " + from + " " + copied,
 		"chown -R --reference=" + dir + " " + copied,
-		platform.MoveAway(p.DataDir),
-		"mv -T " + copied + " " + member,
+		"end_copy",
 	}
-	commands = []string{
-		fmt.Sprintf("[ -d %[1]s ] || { mkdir -p -m 700 %[1]s && chown --reference=%[2]s %[1]s; }", dir, from),
-		fmt.Sprintf("if [ -e %[1]s ] && ! [ %[1]s -ef %[2]s ]; then %[3]s; fi", from, member, display.All(chain...)),
-	}
+	chain = slices.Concat(chain, platform.MoveAside(p.DataDir), []string{"mv -T " + copied + " " + member})
+	commands = slices.Concat(
+		display.If("[ ! -d "+dir+" ]", "install -d -m 700 "+dir, "chown --reference="+from+" "+dir),
+		display.If(p.hasOtherDirectory(), chain...),
+	)
 
 	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is later. "+
 		"If it has not, copy it to that path, unless %[1]s there is its original.", member, from), commands
@@ -126,7 +125,7 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 
 // keepCopy returns the command that copies the data, and not just a link that leads to it.
 func (p *planner) keepCopy() string {
-	return fmt.Sprintf(`cp -a -L %s "$(mktemp -d %s)"`, p.at("/member"), p.at(".before-recovery.XXXX"))
+	return platform.Call("keep_copy", p.DataDir+"/member", p.DataDir+".before-recovery.XXXX")
 }
 
 // at returns a path in or beside the data directory, quoted for a shell.

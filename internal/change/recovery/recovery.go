@@ -58,6 +58,8 @@ type Recovery struct {
 type Restore struct {
 	File    string
 	Members []backup.Member
+	// Guard returns the commands that must succeed before a step stops a member.
+	Guard func(platform.Site) []string
 }
 
 // Survivor is a member that still has intact data, whether it is running or not.

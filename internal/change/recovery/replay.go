@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
@@ -10,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // findRepair works out whether etcd can replay the log of a damaged directory: onto its own database, onto none, or
@@ -132,8 +134,22 @@ func (p *planner) replayOn(s *Source) ops.ManualStep {
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
 		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
-		return s.replay.Commands(site)
+		repair := repairCommands(s.replay, site)
+		isExamined := repair[:1] // A second run must end before it stops anything.
+		return slices.Concat(isExamined, p.replayRoom(s.replay), p.guard(site), site.Stop(),
+			[]string{platform.Call("require_unused", p.DataDir)}, repair, site.Start())
 	})
+}
+
+var plainCopy = regexp.MustCompile(`(?s)^cp -a -L (.*) "\$\(mktemp -d (.*)\)"$`)
+
+// repairCommands returns those of a replay for a block, where a copy that fails can be removed.
+func repairCommands(r *host.Replay, site platform.Site) []string {
+	commands := r.Repair(site)
+	for i, command := range commands {
+		commands[i] = plainCopy.ReplaceAllString(command, "keep_copy $1 $2")
+	}
+	return commands
 }
 
 // adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
@@ -157,7 +173,7 @@ func (p *planner) adviseReplay() {
 func (p *planner) prepare() (note string, commands []string) {
 	note, commands = p.placeDirectory()
 	if r := p.chosen.replay; r != nil {
-		return note + " " + r.String(), append(commands, r.Repair(platform.Site{DataDir: p.DataDir})...)
+		return note + " " + r.String(), append(commands, repairCommands(r, platform.Site{DataDir: p.DataDir})...)
 	}
 	return note, append(commands, p.keepCopy())
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -42,7 +43,7 @@ func (p *planner) addSteps() {
 
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreEveryone {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers()}
+		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard}
 	} else {
 		p.fromSurvivor()
 	}
@@ -50,7 +51,7 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := p.Site.Recover(); ok && p.Restore == nil {
+	if own, ok := platform.OwnRecovery(p.Site, p.guard(p.Site)); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Go on from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]

@@ -267,7 +267,7 @@ func originOf(s *Site, printed string) *Machine {
 }
 
 // carryOut runs the steps that `repair quorum` or `snapshot restore` has printed, each on the
-// machines that its text names, and each line in a shell of its own.
+// machines that its text names, and each block in a shell of its own.
 func carryOut(s *Site, printed string) {
 	s.T.Helper()
 	numbered := func(match []string) *Machine { return s.Machine(int(match[1][0] - '0')) }

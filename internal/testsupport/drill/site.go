@@ -145,6 +145,9 @@ var buildExporter = sync.OnceValues(func() (dir string, err error) {
 	if exporterDir, err = os.MkdirTemp("", "drill-"); err != nil {
 		return "", fmt.Errorf("create a directory for etcd-monitor: %w", err)
 	}
+	if err := installStandIns(exporterDir); err != nil {
+		return "", err
+	}
 	return exporterDir, buildtest.Compile(context.Background(), buildtest.Exporter, filepath.Join(exporterDir, "etcd-monitor"))
 })
 

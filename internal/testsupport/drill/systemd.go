@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -22,6 +23,7 @@ import (
 const standIns = `
 systemctl() {
 	local answer
+	[[ $1 != show ]] || { ! systemctl status etcd > /dev/null || echo ActiveState=active; return; }
 	exec 9<>"/dev/tcp/${DRILL_SYSTEMD/://}" && echo "$DRILL_MACHINE $*" >&9 && answer=$(cat <&9) || return
 	echo "${answer#* }"
 	return "${answer%% *}"
@@ -31,10 +33,27 @@ crictl() {
 	[[ $1$2 != ps-q ]] || { systemctl sync-pods > /dev/null; return; }
 	echo "there are no containers on this machine" >&2; return 1
 }
-docker() { if [[ $2 == up ]]; then systemctl start --no-block etcd; else systemctl "$2" etcd; fi; }
+docker() {
+	case $2 in
+	up) systemctl start --no-block etcd ;;
+	ps) systemctl show | grep -w active ;;
+	*) systemctl "$2" etcd ;;
+	esac
+}
 kubectl() { crictl; }
 kubeadm() { crictl; }
 `
+
+// installStandIns writes the stand-ins as programs, for the steps that start a shell of their own.
+func installStandIns(dir string) error {
+	const program = "#!/usr/bin/env bash" + standIns + `"${0##*/}" "$@"`
+	for _, name := range []string{"systemctl", "crictl", "docker", "kubectl", "kubeadm"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(program), 0o700); err != nil {
+			return fmt.Errorf("install a stand-in: %w", err)
+		}
+	}
+	return nil
+}
 
 // systemd stands in for the service manager of every machine.
 type systemd struct {

@@ -44,14 +44,28 @@ func sections(page string) []section {
 	return all
 }
 
+var blockHead = regexp.MustCompile(`3<<'(\w+)'`)
+
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
 // split returns the commands of a script. A command is a line, unless it is continued with a
-// backslash, a pipe or &&, or defines a function.
+// backslash, a pipe or &&, defines a function, or has a here-document.
 func split(script string) []string {
 	var commands []string
-	var open string
+	var open, terminator string
 	for line := range strings.Lines(script) {
+		if head := blockHead.FindStringSubmatch(line); head != nil && terminator == "" {
+			terminator = head[1]
+		}
+		if terminator != "" {
+			open += line
+			if strings.TrimSuffix(line, "\n") == terminator {
+				commands = append(commands, strings.TrimSpace(open))
+				open, terminator = "", ""
+			}
+			continue
+		}
+
 		line = strings.TrimSpace(line)
 		if open == "" && (line == "" || line[0] == '#') {
 			continue

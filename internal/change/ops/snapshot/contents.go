@@ -27,6 +27,9 @@ type Contents struct {
 	unpacked int64  // size of the database with its hash
 }
 
+// UnpackedSize returns the size of the database with its hash, in bytes.
+func (c Contents) UnpackedSize() int64 { return c.unpacked }
+
 // DescribedBy reports whether a record can be about this content. Another tool may have replaced the file.
 func (c Contents) DescribedBy(r backup.Record) bool { return r.SHA256 == "" || r.SHA256 == c.SHA256 }
 

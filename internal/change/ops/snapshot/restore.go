@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,10 +37,14 @@ type Restore struct {
 	Copied bool
 	// Unpack is the command that creates File; see [Contents.UnpackCommand].
 	Unpack string
+	// Size is that of File in bytes.
+	Size int64
 	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
 	CopyTo string
 	// PlanID tells these steps from all that were printed before; see [platform.Mark].
 	PlanID string
+	// Guard returns the commands that must succeed before a member is stopped; nil if a working cluster may be stopped.
+	Guard func(platform.Site) []string
 }
 
 // WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
@@ -53,15 +58,16 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 
 	var steps []ops.ManualStep
 	if r.Unpack != "" {
-		steps = append(steps, ops.ManualStep{Text: "Unpack the backup, which etcdutl cannot do.", Commands: []string{r.Unpack}})
+		steps = append(steps, r.unpacking())
 	}
 
 	if r.CopyTo != "" {
 		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
-		steps = append(steps, ops.ManualStep{
-			Text:     "Copy the database out of the data directory, which a later step moves away.",
-			Commands: []string{"cp " + display.ShellQuote(r.File) + " " + display.ShellQuote(outside)},
-		})
+		const text = "Copy the database out of the data directory, which a later step moves away."
+		// A second run must not remove the copy of a file that has moved since.
+		isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
+		commands := append([]string{isThere}, r.writing(outside, platform.Call("cp", r.File, outside))...)
+		steps = append(steps, ops.ManualStep{Text: text, Commands: platform.Script(commands...)})
 		r.File = outside
 	}
 
@@ -71,7 +77,31 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 	return append(steps, r.switchOver()...), nil
 }
 
+// OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
+func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
+	switch own, ok := platform.OwnRestore(site, file, r.guard(site)); {
+	case !ok:
+		return nil
+	case r.Unpack != "":
+		return []display.Step{display.Do("Unpack the backup.", r.unpacking().Commands...), own}
+	default:
+		return []display.Step{own}
+	}
+}
+
+func (r Restore) guard(site platform.Site) []string {
+	if r.Guard == nil {
+		return nil
+	}
+	return r.Guard(site)
+}
+
+func (r Restore) unpacking() ops.ManualStep {
+	return ops.ManualStep{Text: "Unpack the backup, which etcdutl cannot do.", Commands: platform.Script(r.writing(r.File, r.Unpack)...)}
+}
+
 // prepare returns the step that restores a member beside its old data, which still serves if that fails.
+// Without room for both, it only verifies the backup, and leaves the restore to [Restore.switchOver].
 func (r Restore) prepare(i int) ops.ManualStep {
 	m := r.Members[i]
 	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. The old data stays in place.",
@@ -81,17 +111,21 @@ func (r Restore) prepare(i int) ops.ManualStep {
 	}
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		commands := append(site.LogInPlace(), r.mark().Absent())
+		commands := append(site.LogInPlace(), r.mark().FirstRun())
 		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
-			commands = slices.Concat(site.Stop(), commands, []string{platform.Unused(r.DataDir)})
+			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
 
 		// If a machine gets the steps of two members, it is unknown which of them it runs.
 		if len(r.Members) > 1 {
-			onlyThis := fmt.Sprintf("! grep -qsvx %d %s || ! rm -r %s", i+1, r.ready(), r.stage(""))
-			commands = append(commands, display.Require(onlyThis, "This machine got the steps of two members. Run only its own."))
+			isForOther := r.isPrepared() + " && ! grep -qx " + r.ticket(i) + " " + r.prepared()
+			commands = append(commands, display.If(isForOther, r.discard(), "fail 'This machine got the steps of two members. Run only its own.'")...)
 		}
-		return append(commands, "rm -rf "+r.stage(""), display.All(r.staging(m), fmt.Sprintf("echo %d > %s", i+1, r.ready())))
+
+		now := append(r.staging(r.command(m, r.DataDir+stageDir)), "touch "+r.ready())
+		later := append(r.verify(), "echo 'There is little room, so the backup will be restored after the old data has moved.'")
+		return slices.Concat(commands, []string{r.discard()}, r.requireRoom(), display.IfElse(r.fitsBesideMember(), now, later),
+			[]string{"mkdir -p " + display.ShellQuote(path.Dir(r.DataDir)), "echo " + r.ticket(i) + " > " + r.prepared()})
 	})
 }
 
@@ -110,32 +144,51 @@ func (r Restore) switchOver() []ops.ManualStep {
 			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
 	}
 
-	isReady := "[ -s " + r.ready() + " ]"
 	return []ops.ManualStep{
-		ops.OnPlatform(stop, func(site platform.Site) []string {
-			check := display.Require(isReady, "No restored data is waiting on this machine.")
-			return slices.Concat([]string{check}, site.Stop(pods...), []string{display.All(isReady, r.swap(), r.mark().Set())})
-		}),
+		ops.OnPlatform(stop, func(site platform.Site) []string { return r.swap(site, pods) }),
 		r.retire(),
 		ops.OnPlatform(start, func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
 	}
+}
+
+// swap returns the commands that stop a member, and give it the restored data.
+func (r Restore) swap(site platform.Site, pods []string) []string {
+	restore := []string{"case $(cat " + r.prepared() + ") in"}
+	for i, m := range r.Members {
+		restore = append(restore, "  "+r.ticket(i)+") "+r.command(m, r.DataDir+stageDir)+" ;;")
+	}
+	restore = append(restore, "esac")
+
+	postponed := "[ ! -e " + r.ready() + " ]"
+	return slices.Concat(
+		[]string{display.Require(r.isPrepared(), "No restored data is waiting on this machine.")},
+		display.IfElse(postponed,
+			slices.Concat([]string{"rm -rf " + r.stage("")}, r.requireRoom(), r.verify()),
+			[]string{platform.Call("require_room_to_move", r.DataDir)}),
+		r.guard(site),
+		site.Stop(pods...),
+		platform.MoveAside(r.DataDir),
+		display.If(postponed, r.staging(restore...)...),
+		[]string{r.putInPlace(), r.discard(), r.mark().Set()},
+	)
 }
 
 // retire returns the step for members that are not restored. If they are a majority, they would go on accepting writes.
 func (r Restore) retire() ops.ManualStep {
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		if site.StopsInWords() {
+		if site.StopsInWords() && r.Guard == nil {
 			return site.Stop()
 		}
-		return []string{r.mark().Unless(site.Stop()...)}
+		return r.mark().Unless(slices.Concat(r.guard(site), site.Stop())...)
 	})
 }
 
 // Replacing returns the commands that restore one member while its old data is still in place.
 // That moves only if the restore has succeeded.
 func (r Restore) Replacing(m backup.Member) []string {
-	return []string{"rm -rf " + r.stage(""), display.All(r.staging(m), r.swap())}
+	return slices.Concat([]string{r.discard()}, r.staging(r.command(m, r.DataDir+stageDir)),
+		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.discard()})
 }
 
 // stageDir is where a member is restored, below its data directory. etcdutl refuses a directory that has
@@ -145,17 +198,31 @@ const stageDir = "/member.restoring"
 // stage returns a path in stageDir, quoted for a shell.
 func (r Restore) stage(name string) string { return display.ShellQuote(r.DataDir + stageDir + name) }
 
-// ready returns the file that has the number of the member once it is completely restored.
+// ready returns the file that exists once the member is completely restored.
 func (r Restore) ready() string { return r.stage("/ready." + r.PlanID) }
 
 func (r Restore) mark() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
 
-func (r Restore) staging(m backup.Member) string {
-	return display.All(r.command(m, r.DataDir+stageDir), "chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stage(""))
+// prepared returns the file with the ticket of a machine. It is beside the data directory, whose disk may be full.
+func (r Restore) prepared() string { return display.ShellQuote(r.DataDir + ".prepared") }
+
+// ticket says for which plan and member a machine was prepared.
+func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%s:%d", r.PlanID, i+1)) }
+
+func (r Restore) isPrepared() string {
+	return platform.Call("grep -qsF", r.PlanID+":") + " " + r.prepared()
 }
 
-func (r Restore) swap() string {
-	return display.All(platform.MoveAway(r.DataDir), "mv "+r.stage("/member")+" "+display.ShellQuote(r.DataDir), "rm -r "+r.stage(""))
+func (r Restore) discard() string { return "rm -rf " + r.prepared() + " " + r.stage("") }
+
+// staging surrounds the commands that restore to stageDir.
+func (r Restore) staging(restore ...string) []string {
+	chown := "chown -R --reference=" + display.ShellQuote(r.DataDir) + " " + r.stage("")
+	return slices.Concat([]string{"begin_copy " + r.stage("")}, restore, []string{chown, "end_copy"})
+}
+
+func (r Restore) putInPlace() string {
+	return "mv " + r.stage("/member") + " " + display.ShellQuote(r.DataDir)
 }
 
 // Commands returns the etcdutl command with which each member creates its data

@@ -1,0 +1,115 @@
+package platform
+
+import (
+	_ "embed" // for functions.sh
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+//go:embed functions.sh
+var functions string
+
+var (
+	definedName  = regexp.MustCompile(`(?m)^(\w+)\(\) \{$`)
+	isDefinition = regexp.MustCompile(`^\w+\(\) \{\n`)
+)
+
+// Script returns the commands of a step as one block, which begins with the functions that they call or define.
+// Commands that are all in words stay as they are.
+func Script(commands ...string) []string {
+	if !slices.ContainsFunc(commands, func(command string) bool { return !display.InWords(command) }) {
+		return commands
+	}
+
+	var definitions, lines []string
+	for _, command := range commands {
+		switch condition, message, isGuard := display.Required(command); {
+		case isDefinition.MatchString(command):
+			definitions = append(definitions, command)
+		case isGuard:
+			lines = append(lines, condition+" ||", "  fail "+message)
+		default:
+			lines = append(lines, command)
+		}
+	}
+
+	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(functions), "\n\n")[1:]) {
+		call := regexp.MustCompile(`\b` + definedName.FindStringSubmatch(function)[1] + `\b`)
+		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
+			definitions = slices.Insert(definitions, 0, function)
+		}
+	}
+
+	if len(definitions) > 0 {
+		definitions = append(definitions, "# ---- The step begins here. ----")
+	}
+	return []string{display.Block(slices.Concat(definitions, lines)...)}
+}
+
+// Call returns the command that calls a program, or a function of functions.sh, with literal arguments.
+func Call(name string, args ...string) string {
+	words := []string{name}
+	for _, arg := range args {
+		words = append(words, quoted(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+// OwnRestore is [Site.Restore] in blocks, each of which first runs the guard.
+func OwnRestore(s Site, file string, guard []string) (_ display.Step, ok bool) {
+	return s.ownBlocks(s.Name.row().Restore, file, guard)
+}
+
+// OwnRecovery is [Site.Recover] in blocks, each of which first runs the guard.
+func OwnRecovery(s Site, guard []string) (_ display.Step, ok bool) {
+	return s.ownBlocks(s.Name.row().Recover, "", guard)
+}
+
+// ownBlocks begins a new block wherever a step names other machines.
+func (s Site) ownBlocks(step display.Step, file string, guard []string) (display.Step, bool) {
+	var commands, block []string
+	endBlock := func() {
+		if len(block) > 0 {
+			commands = append(commands, Script(slices.Concat(guard, s.replace(block, "{file}", quoted(file)))...)...)
+		}
+		block = nil
+	}
+
+	for _, command := range step.Commands {
+		switch {
+		case display.InWords(command):
+			endBlock()
+			commands = append(commands, command)
+		case command == moveUnusedDB:
+			block = append(block, "require_unused {db}/etcd", moveDB)
+		default:
+			block = append(block, command)
+		}
+	}
+	endBlock()
+	return display.Do(step.Text, commands...), step.Text != ""
+}
+
+// RecoversRemotely reports whether the platform's own recovery runs on a machine that cannot see whether a member is stopped.
+func RecoversRemotely(s Site) bool {
+	p := s.Name.row()
+	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
+}
+
+// DefineIsStopped returns the shell function is_stopped. It also asks the platform, because the member that
+// [Site.Stop] would stop may have another data directory than the plan assumes.
+func DefineIsStopped(s Site, dataDir string) string {
+	var ask []string
+	switch p := s.Name.row(); {
+	case p.Manifest != "":
+		ask = []string{"! crictl ps -q --name '^etcd$' | grep -q ."}
+	case p.Unit != "":
+		ask = []string{"! systemctl show -p ActiveState {unit} | grep -qw active"}
+	case s.Name == Compose:
+		ask = []string{"! docker compose ps -q --status running SERVICE | grep -q ."}
+	}
+	return display.Function("is_stopped", append([]string{Call("is_unused", dataDir) + " || return 1"}, s.fill(ask)...)...)
+}

@@ -1,0 +1,115 @@
+package recovery
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// A plan may have been printed on the wrong side of a partition, or before the quorum came back. So a step
+// asks again before it stops a member, and has three answers:
+//
+//   - Any sign of a quorum ends it.
+//   - The member's own, repeated answer that it has no leader lets it continue.
+//   - Anything else is unknown, and needs the operator's confirmation.
+
+// guard returns the commands that end a step if the member of its machine may belong to a working majority.
+func (p *planner) guard(site platform.Site) []string {
+	if platform.RecoversRemotely(site) {
+		return []string{p.defineStatusAt(), p.defineNoQuorum(), "require_no_quorum", platform.Call("require_confirmation", p.Site.PlanID)}
+	}
+	return append(p.definitions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
+}
+
+// survivorGuard looks for a quorum even if the member is stopped, because it would start a second cluster.
+func (p *planner) survivorGuard(site platform.Site) []string {
+	return append(p.definitions(site), "require_no_quorum", "is_stopped || "+p.requireNoLeader())
+}
+
+func (p *planner) requireNoLeader() string { return platform.Call("require_no_leader", p.Site.PlanID) }
+
+func (p *planner) definitions(site platform.Site) []string {
+	return []string{platform.DefineIsStopped(site, p.DataDir), p.defineStatusAt(), p.defineOwnState(), p.defineNoQuorum()}
+}
+
+// defineStatusAt returns the function that asks a URL with whichever client the machine has. It does not log in,
+// which needs a quorum, and drops variables, because etcdctl rejects those that repeat a flag.
+func (p *planner) defineStatusAt() string {
+	tls := p.Facts.Connection.TLS
+	var files []string
+	for _, flag := range [][]string{{"--cacert", tls.CAFile}, {"--cert", tls.CertFile}, {"--key", tls.KeyFile}} {
+		if flag[1] != "" {
+			files = append(files, flag...)
+		}
+	}
+
+	curl := platform.Call(`curl -gsf -m 3 --noproxy '*' "$1/metrics"`, files...)
+	status := platform.Call(`--endpoints="$1"`, files...)
+	if tls.InsecureSkipVerify {
+		curl += " --insecure"
+		status += " --insecure-skip-tls-verify"
+	}
+	status += " --command-timeout=3s endpoint status -w fields"
+
+	const clean = `env -i PATH="$PATH" `
+	return display.Function("status_at",
+		curl+" && return",
+		"case $? in 7 | 28) return 1 ;; esac # Another client would not reach it either.",
+		clean+"etcd-monitor ctl "+status+" && return",
+		clean+"etcdctl "+status)
+}
+
+// defineOwnState returns the function that asks the member whose data is on the machine.
+func (p *planner) defineOwnState() string {
+	var lines []string
+	for _, m := range p.knownMembers() {
+		lines = append(lines, display.If(platform.BelongsTo(p.DataDir, uint64(m.ID)), p.stateOf(m), "return")...)
+	}
+	return display.Function("own_state", append(lines, "echo unknown")...)
+}
+
+// defineNoQuorum returns the function that ends a step at a sign of a quorum. Its success proves nothing.
+func (p *planner) defineNoQuorum() string {
+	lines := display.If(p.Facts.Ctl(nil)+" get any-key </dev/null >/dev/null 2>&1", "fail_with_quorum")
+	for _, m := range p.knownMembers() {
+		if !m.IsLearner { // A learner never campaigns, so it goes on naming a leader that is gone.
+			lines = append(lines, `[ "$(`+p.stateOf(m)+`)" != has-leader ] || fail_with_quorum`)
+		}
+	}
+	return display.Function("require_no_quorum", lines...)
+}
+
+// knownMembers returns each member that the plan's cluster lists, or that has a source.
+func (p *planner) knownMembers() (members []cluster.ListedMember) {
+	all := slices.Concat(p.Facts.List, p.members())
+	for _, s := range p.Sources {
+		if s.id != 0 {
+			own := cluster.ListedMember{ID: s.id, IsLearner: s.Role == Learner}
+			all = slices.Concat(all, s.members, []cluster.ListedMember{own})
+		}
+	}
+
+	for _, m := range all {
+		if !slices.ContainsFunc(members, func(other cluster.ListedMember) bool { return other.ID == m.ID }) {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// stateOf returns the command that asks a member at its own URLs, and at the endpoints that may lead to any member.
+func (p *planner) stateOf(m cluster.ListedMember) string {
+	urls := slices.Clone(m.ClientURLs)
+	for _, endpoint := range p.Facts.Connection.Endpoints {
+		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertises(other, endpoint) }) {
+			urls = append(urls, endpoint)
+		}
+	}
+
+	// URLs come from members, and curl must not take one for a flag or a file.
+	urls = slices.DeleteFunc(urls, func(url string) bool { return !strings.HasPrefix(url, "http") && !strings.HasPrefix(url, "unix") })
+	return platform.Call("state_of "+m.ID.String(), urls...)
+}

@@ -1,0 +1,135 @@
+package drill
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// In these drills, the careless operator meets what keeps a step from asking a member, or from writing.
+var obstacleDrills = []Drill{{
+	Name:    "obstacle: a plan from behind a partition is pasted on the majority",
+	Options: etcdtest.Options{Proxied: true},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1, m2 := s.Machine(1), s.Machine(2)
+		m1.Run("export ETCDCTL_ENDPOINTS="+m1.ClientURL(), "etcdctl snapshot save b.db")
+		etcdtest.OK(s.T, s.Cluster.Isolate(0, etcdtest.Cut))
+		m2.Repeat("ETCDCTL_ENDPOINTS=" + m2.ClientURL() + " etcdctl put later acknowledged")
+
+		etcdtest.OK(s.T, s.Cluster.CutClient(1))
+		etcdtest.OK(s.T, s.Cluster.CutClient(2))
+		plan := m1.Run("etcd-monitor ctl repair quorum")
+		restore := m1.Run("etcd-monitor ctl repair quorum --snapshot=b.db --use=b.db")
+		etcdtest.OK(s.T, s.Cluster.HealClient(1))
+		etcdtest.OK(s.T, s.Cluster.HealClient(2))
+
+		others := stepWith(s, plan, "every other machine")
+		s.Shows(m2.Refused(without(s, others, "curl", "etcdctl")), "has a quorum")
+		s.Shows(m2.Refused(without(s, others, "etcd-monitor", "curl")), "has a quorum")
+		s.Shows(m1.Refused(without(s, stepWith(s, plan, "keep a copy"), "etcd-monitor")), "has a quorum")
+
+		m2.Run(stepWith(s, restore, "machine of m2"))
+		for _, text := range []string{"every member above", "any other machine"} {
+			s.Shows(m2.Refused(without(s, stepWith(s, restore, text), "etcd-monitor")), "has a quorum")
+		}
+
+		elsewhere := strings.ReplaceAll(others, "/var/lib/etcd", "/var/lib/etcd/wrong")
+		s.Shows(m2.Refused(without(s, elsewhere, "etcd-monitor", "curl", "etcdctl")), "Cannot find out")
+
+		s.Cluster.Heal()
+		s.Recovered(3)
+		s.Shows(m1.Repeat("etcdctl get later"), "acknowledged")
+	},
+}, {
+	Name:    "obstacle: a machine lacks the certificates",
+	Options: etcdtest.Options{Members: 2, TLS: etcdtest.TLS{Client: true, ClientAuth: true}},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		s.Machine(2).Lose()
+		step := stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy")
+		step = without(s, strings.ReplaceAll(step, s.Cluster.ClientCert().KeyFile, "absent.key"))
+
+		confirm := regexp.MustCompile(`export \S+`).FindString(m1.Refused(step))
+		m1.Run("systemctl status etcd", confirm, step)
+		s.Recovered(1)
+	},
+}, {
+	Name:    "obstacle: a machine lacks etcd-monitor",
+	Options: etcdtest.Options{Members: 2, TLS: etcdtest.TLS{Client: true, ClientAuth: true}},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1, m2 := s.Machine(1), s.Machine(2)
+		m2.Crash()
+		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy"), "etcd-monitor")
+
+		m2.Run("systemctl start etcd")
+		s.Recovered(2)
+		s.Shows(m1.Refused(step), "has a quorum")
+
+		m2.Lose()
+		m1.Repeat("ETCDCTL_ENDPOINTS=" + m1.ClientURL() + ` etcdctl endpoint status -w fields | grep '"Leader" : 0'`)
+		m1.Run(step)
+		s.Recovered(1)
+	},
+}, {
+	Name:    "obstacle: the disk is four fifths full",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+Prefix)
+		moveToDisk(m1, "160000000") // The write-ahead log takes 128 MB.
+		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
+
+		m1.Run("cp b.db intact.db", "truncate -s 200M b.db")
+		s.Shows(m1.Refused(plan), "bytes are needed")
+		m1.Run("truncate -s 1M b.db")
+		s.Shows(m1.Refused(plan), "is damaged")
+		m1.Run("etcdctl put still works", `[ "$(ls /var/lib/etcd)" = member ]`)
+
+		m1.Run("mv intact.db b.db", plan, "ls /var/lib/etcd.old.*/member/snap/db")
+		s.Recovered(1)
+	},
+}}
+
+// stepWith returns the commands of the step whose heading has a text.
+func stepWith(s *Site, plan, text string) string {
+	for _, step := range Steps(plan) {
+		if strings.Contains(step.Text, text) {
+			return strings.Join(step.Commands, "\n")
+		}
+	}
+	s.T.Fatalf("no step has %q:\n%s", text, plan)
+	return ""
+}
+
+// without returns a command that runs a text without a terminal, and without these programs.
+func without(s *Site, text string, programs ...string) string {
+	dir := s.T.TempDir()
+	fails, err := exec.LookPath("false")
+	etcdtest.OK(s.T, err)
+	for _, name := range programs {
+		etcdtest.OK(s.T, os.Symlink(fails, filepath.Join(dir, name)))
+	}
+	return "(PATH='" + dir + "':$PATH\n" + text + "\n) </dev/null"
+}
+
+// moveToDisk gives a member a file system of its own, with a size in bytes.
+func moveToDisk(m *Machine, size string) {
+	t := m.site.T
+	m.Run("systemctl stop etcd", "mv /var/lib/etcd/member moving")
+	if out, err := m.Start("mount -t tmpfs -o mode=700,size=" + size + " none /var/lib/etcd").result(); err != nil {
+		t.Skipf("*** NOT TESTED: mounting needs root: %s ***", out)
+	}
+	t.Cleanup(func() {
+		etcdtest.OK(t, exec.CommandContext(context.WithoutCancel(t.Context()), "umount", "--lazy", m.DataDir()).Run())
+	})
+	m.Run("cp -a --sparse=never moving /var/lib/etcd/member", "systemctl start etcd")
+}
