@@ -159,11 +159,18 @@ func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
 
 // A second reset would drop what was written since the first, and the step for the others would move the only data.
 func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
-	step, _ := Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}.Restore("FILE")
-	text := strings.Join(step.Commands, "\n") + "\n"
-	const standIns = "systemctl() { echo $1; }; k3s() { echo reset; }; mv() { echo mv; }\n"
+	bin := t.TempDir()
+	for name, prints := range map[string]string{"systemctl": "$1", "k3s": "reset", "mv": "mv"} {
+		if err := os.WriteFile(bin+"/"+name, []byte("#!/bin/sh\necho "+prints), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", standIns+text+text).Output()
+	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, "FILE", nil)
+	text := strings.Join(step.Commands, "\n") + "\n"
+
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", text+text).Output()
 	if string(out) != "stop\nreset\nstart\n" || err == nil {
 		t.Errorf("%s: %v", out, err)
 	}

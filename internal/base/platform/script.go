@@ -29,6 +29,8 @@ func Script(commands ...string) []string {
 		switch condition, message, isGuard := display.Required(command); {
 		case isDefinition.MatchString(command):
 			definitions = append(definitions, command)
+		case isGuard && strings.Contains(condition, " && "):
+			lines = append(lines, display.If("! { "+condition+"; }", "fail "+message)...)
 		case isGuard:
 			lines = append(lines, condition+" ||", "  fail "+message)
 		default:

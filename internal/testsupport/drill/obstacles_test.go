@@ -14,7 +14,7 @@ import (
 // In these drills, the careless operator meets what keeps a step from asking a member, or from writing.
 var obstacleDrills = []Drill{{
 	Name:    "obstacle: a plan from behind a partition is pasted on the majority",
-	Options: etcdtest.Options{Proxied: true},
+	Options: etcdtest.Options{Proxied: true, ClientProxied: true},
 	Quick:   true,
 	Run: func(s *Site) {
 		m1, m2 := s.Machine(1), s.Machine(2)
