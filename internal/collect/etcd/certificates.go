@@ -186,11 +186,8 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool {
 		last := certs.byEndpoint[a.URL]
-		current := time.Since(last.at) < time.Minute // The check of new connections has just seen it.
-		if a.Peer {
-			current = last.fresh(time.Now())
-		}
-		return !Secure(a.URL) || current && last.at.After(certs.expired)
+		current := last.at.After(certs.expired) && last.fresh(time.Now())
+		return !Secure(a.URL) || a.Peer && current
 	})
 	d.background.Go(func() {
 		for _, a := range addresses {
