@@ -44,6 +44,9 @@ type exception struct {
 // memoryLimit is the only threshold without a default, so it counts as an input of its own.
 const memoryLimit = `etcd_monitor_threshold{name="memory_bytes"}`
 
+// probeDuration is a series only in a Prometheus that stores native histograms.
+const probeDuration = "etcd_monitor_probe_duration_seconds"
+
 // The first row that fits counts.
 var exceptions = []exception{
 	{prefixes: "etcd_debugging_server_alarms", needs: "etcd 3.6", applies: (*scraped).before36},
@@ -60,6 +63,11 @@ var exceptions = []exception{
 		needs:    "etcd 3.6", applies: func(c *scraped) bool { return c.before36() || len(c.versions) == 0 },
 	},
 	{prefixes: "etcd_monitor_member_advertised_reachable", needs: "the discovery of members"},
+	{
+		prefixes: "etcd_monitor_probe_wait_seconds", needs: "native histograms",
+		applies: func(c *scraped) bool { return !c.has(probeDuration) || c.has(probeDuration+"_bucket") },
+	},
+	{prefixes: "etcd_monitor_member_db_seconds_to_quota", needs: "a minute of history"},
 	{prefixes: "etcd_monitor_cluster_hash_", needs: "the collector hash"},
 	{prefixes: "etcd_monitor_certificate_", needs: "TLS"},
 	{prefixes: "etcd_monitor_snapshot", needs: "backups"},
