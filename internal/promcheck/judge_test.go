@@ -243,6 +243,14 @@ func TestJudgeSeries(t *testing.T) {
 			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_snapshot") },
 		},
 		{
+			name:   "classic histograms of a new exporter",
+			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", "etcd_monitor_member_db_seconds") },
+		},
+		{
+			name: "native histograms without the timeouts", codes: "series_missing", says: "etcd_monitor_probe_wait_seconds",
+			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", probeDuration+"_bucket") },
+		},
+		{
 			name: "no alarm yet", says: "absent until their fault",
 			change: func(f *facts) { f.drop(ofNative, "etcd_debugging_server_alarms") },
 		},
