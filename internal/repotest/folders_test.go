@@ -13,7 +13,7 @@ import (
 var folders = [][]string{
 	{"base", "docs", "api"},
 	{"cluster", "config"},
-	{"host", "pushgateway"},
+	{"host", "pushgateway", "alerting"},
 	{"collect"},
 	{"judge"},
 	{"keep"},

@@ -16,11 +16,13 @@ var layers = []struct {
 	packages []string
 }{
 	{"text", []string{"internal/base/textfile"}},
-	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/etcdlog", "internal/base/promql"}},
+	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/etcdlog", "internal/base/promql", "internal/alerting/yamlnode"}},
 	{"platforms", []string{"internal/base/platform"}},
 	{"basics", []string{
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
 	}},
+	{"rule files", []string{"internal/alerting/rulefile"}},
+	{"alerting", []string{"internal/alerting/routing", "internal/alerting/filecheck"}},
 	{"this host", []string{"internal/host"}},
 	{"connections", []string{"internal/change/undelete/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/pushgateway", "internal/keep/backup/objectstore/access"}},
 	{"checks", []string{"internal/judge/check", "internal/collect/local"}},
@@ -58,6 +60,7 @@ var layers = []struct {
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},
+	{"the rules", []string{"internal/ruletest"}},      // tests only
 	{"installation", []string{"deploy"}},              // tests only
 	{"the repository", []string{"internal/repotest"}}, // tests only
 }
@@ -100,12 +103,12 @@ var owners = []owner{
 	{library: "go.etcd.io/etcd/etcdutl", packages: "internal/change/ops/snapshot internal/testsupport/etcdtest", instead: "what internal/change/ops offers"},
 	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/pushgateway internal/collect/census internal/show/api internal/run/app internal/run/operator", instead: "values that collector exports"},
 	{library: "github.com/prometheus/client_golang/api", packages: "internal/keep/store/prometheus internal/testsupport/grafanatest", instead: "a store.Archive"},
-	{library: "github.com/prometheus/common", packages: "internal/pushgateway rules internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
+	{library: "github.com/prometheus/common", packages: "internal/pushgateway internal/alerting/filecheck internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/prometheus", packages: "internal/base/promql", instead: "internal/base/promql"},
 	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/httpserver cmd/etcd-monitor", instead: "internal/httpserver"},
-	{library: "github.com/prometheus/alertmanager", packages: "rules internal/promcheck", instead: "rules"},
+	{library: "github.com/prometheus/alertmanager", packages: "internal/alerting/filecheck internal/promcheck", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/show/alert", instead: "internal/show/alert"},
 	{library: "github.com/yuin/goldmark", packages: "internal/show/api/page", instead: "the page, which shows runbooks"},
 	{library: "github.com/minio/minio-go", packages: "internal/keep/backup/objectstore internal/keep/backup/objectstore/access", instead: "a backup.Backend"},
@@ -117,7 +120,7 @@ var owners = []owner{
 	{library: "k8s.io", packages: "api/etcd/v1alpha1 internal/run/operator cmd/etcd-monitor-operator", instead: "the configuration that an operator writes"},
 	{library: "github.com/coreos/go-oidc", packages: "internal/httpserver", instead: "internal/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
-	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator rules internal/promcheck tools/mutate", instead: "what internal/config offers"},
+	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator internal/alerting/yamlnode internal/alerting/rulefile internal/alerting/routing internal/alerting/filecheck internal/promcheck tools/mutate", instead: "what internal/config offers"},
 	{library: "go.yaml.in/yaml/v2", packages: "internal/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
 	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark internal/diskbench", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},

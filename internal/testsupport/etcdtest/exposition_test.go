@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-var update = flag.Bool("update", false, "rewrite rules/testdata/exposition")
+var update = flag.Bool("update", false, "rewrite internal/ruletest/testdata/exposition")
 
 const snapshotCount = 500 // entries between snapshots
 
@@ -28,7 +28,7 @@ const snapshotCount = 500 // entries between snapshots
 // runtime and change with the compiler.
 var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_threads$`)
 
-// TestSoakExposition: rules/testdata/exposition lists what members of each
+// TestSoakExposition: internal/ruletest/testdata/exposition lists what members of each
 // release export, with names, types and label names. The test has to observe a
 // snapshot while it is being sent, which can fail on a busy machine.
 func TestSoakExposition(t *testing.T) {
@@ -38,7 +38,7 @@ func TestSoakExposition(t *testing.T) {
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			golden := filepath.Join("../../../rules/testdata/exposition", "etcd-"+release+".txt")
+			golden := filepath.Join("../../../internal/ruletest/testdata/exposition", "etcd-"+release+".txt")
 			got := eventful(t, release)
 			if *update {
 				OK(t, os.WriteFile(golden, []byte(strings.Join(got, "\n")+"\n"), 0o644))

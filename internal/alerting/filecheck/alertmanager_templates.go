@@ -1,0 +1,166 @@
+package filecheck
+
+import (
+	"context"
+	"fmt"
+	htmltemplate "html/template"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	texttemplate "text/template"
+	"time"
+
+	"github.com/prometheus/alertmanager/alert"
+	"github.com/prometheus/alertmanager/template"
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+)
+
+// maxTemplateFiles is the maximum size of all template files together, in bytes.
+const maxTemplateFiles = 2 << 20
+
+// checkTemplates executes every template with realistic alerts. Alertmanager accepts patterns
+// that match no file, and kube-prometheus-stack sets one by default: they are reported only
+// if something else is wrong with the templates.
+func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
+	list, before := yamlnode.Get(top, "templates"), len(c.problems)
+	var globs, files []string
+	unmatched := map[int]string{}
+	for i, n := range yamlnode.Present(list) {
+		glob := n.Value
+		if !filepath.IsAbs(glob) {
+			glob = filepath.Join(c.dir, glob)
+		}
+		found, err := filepath.Glob(glob)
+		switch {
+		case err != nil:
+			c.fail(n, yamlnode.IndexPath("templates", i), "%s: %s", n.Value, err)
+		case len(found) > 0:
+			globs, files = append(globs, glob), append(files, found...)
+		case strings.ContainsAny(n.Value, "*?["):
+			unmatched[i] = glob
+		default:
+			c.fail(n, yamlnode.IndexPath("templates", i), "%s: file not found", glob)
+		}
+	}
+
+	if err := checkTemplateFiles(files); err != nil {
+		c.fail(list, "templates", "%s", err)
+		return
+	}
+
+	c.execute(ctx, top, globs)
+	if len(c.problems) > before {
+		for i, glob := range unmatched {
+			c.fail(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
+		}
+	}
+}
+
+// checkTemplateFiles rejects what Alertmanager's parser would read without end.
+func checkTemplateFiles(files []string) error {
+	var size int64
+	for _, file := range files {
+		info, err := os.Stat(file)
+		if err != nil {
+			return err
+		}
+		if !info.Mode().IsRegular() {
+			return fmt.Errorf("%s: not a regular file", file)
+		}
+
+		size += info.Size()
+		if size > maxTemplateFiles {
+			return fmt.Errorf("%s: the template files exceed the limit of %d MiB", file, maxTemplateFiles>>20)
+		}
+	}
+	return nil
+}
+
+// execute executes the templates in the receivers, which use those in the files.
+func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string) {
+	var parsed *texttemplate.Template
+	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
+	if err == nil {
+		c.trial, err = newTrial(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
+	}
+	if err != nil {
+		c.fail(yamlnode.Get(top, "templates"), "templates", "%s", err)
+		return
+	}
+	t.ExternalURL = &url.URL{Scheme: "http", Host: "alertmanager.example.com"}
+
+	receivers := yamlnode.Get(top, "receivers")
+	if receivers == nil {
+		return
+	}
+
+	yamlnode.Walk(receivers, yaml.ScalarNode, "receivers", "", func(n *yaml.Node, path, key string) {
+		if !strings.Contains(n.Value, "{{") {
+			return
+		}
+		execute := t.ExecuteTextString
+		if key == "html" {
+			execute = t.ExecuteHTMLString
+		}
+		for _, s := range samples(t) {
+			if !c.try(n, path, n.Value, s.data) {
+				return
+			}
+			if _, err := execute(n.Value, s.data); err != nil {
+				c.fail(n, path, "with %s: %s", s.name, short(err))
+				return
+			}
+		}
+	})
+}
+
+// short returns the error of a template without the repeated part.
+func short(err error) string {
+	s := strings.TrimPrefix(err.Error(), "template: ")
+	if before, after, ok := strings.Cut(s, ": "); ok && strings.HasPrefix(before, ":") {
+		return after
+	}
+	return s
+}
+
+// sample is one possible input of a template.
+type sample struct {
+	name string
+	data *template.Data
+}
+
+// samples returns notifications like those from Alertmanager: one alert,
+// several alerts with little in common, one without labels, and a resolved one.
+func samples(t *template.Template) []sample {
+	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	full := alert.Alert{Alert: model.Alert{
+		StartsAt: since, GeneratorURL: "http://prometheus.example.com/graph?g0.expr=up",
+		Labels: model.LabelSet{
+			"alertname": "EtcdMemberDown", "cluster": "prod", "member": "m0", "severity": "warning",
+			"kind": "member_down", "origin": "exporter", "type": "cluster_health",
+		},
+		Annotations: model.LabelSet{
+			"summary": "Member m0 of etcd cluster prod is down.", "description": "m0 has not responded for three minutes.",
+			"runbook_url": rulefile.RunbookBaseURL + "EtcdMemberDown.md", "dashboard_url": "/d/etcd-monitor-cluster?var-cluster=prod",
+		},
+	}}
+	bare := alert.Alert{Alert: model.Alert{StartsAt: since, Labels: model.LabelSet{"alertname": "Bare"}}}
+	ended := full
+	ended.EndsAt = since.Add(time.Minute)
+
+	group := model.LabelSet{"alertname": "EtcdMemberDown", "cluster": "prod"}
+	notification := func(group model.LabelSet, alerts ...*alert.Alert) *template.Data {
+		return t.Data("sample", group, nil, "", alerts...)
+	}
+	return []sample{
+		{name: "an alert", data: notification(group, &full)},
+		{name: "several alerts", data: notification(nil, &full, &bare, &ended)},
+		{name: "an alert without labels", data: notification(nil, &bare)},
+		{name: "a resolved alert", data: notification(group, &ended)},
+	}
+}

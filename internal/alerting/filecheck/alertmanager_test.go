@@ -1,0 +1,173 @@
+package filecheck_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// defaultConfig returns our default configuration, with existing secret files.
+func defaultConfig(t *testing.T) (text, dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "templates"), os.DirFS(repo+"rules/templates")); err != nil {
+		t.Fatal(err)
+	}
+	secrets := filepath.Join(dir, "secrets")
+	if err := os.Mkdir(secrets, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"smtp_password", "slack_url", "pagerduty_key", "webhook_token", "watchdog_url"} {
+		writeFile(t, filepath.Join(secrets, name), "https://x\n")
+	}
+	writeFile(t, filepath.Join(secrets, "empty"), "\n")
+	return strings.ReplaceAll(read(t, repo+"rules/alertmanager.yml"), "/etc/alertmanager/secrets", secrets), dir
+}
+
+// mistakes are changes to the default configuration, with the expected error.
+// late marks mistakes that amtool misses, and that Alertmanager would only
+// notice with the first alert.
+var mistakes = map[string]struct {
+	old, new string
+	want     string
+	late     bool
+}{
+	"a missing secret":                     {"secrets/smtp_password", "secrets/smtp_passwort", "global.smtp_auth_password_file: ", true},
+	"a relative path":                      {"secrets/pagerduty_key", "RELATIVE", "use an absolute path", true},
+	"an empty secret":                      {"secrets/slack_url", "secrets/empty", "slack_api_url_file: ", true},
+	"a secret that is a directory":         {"secrets/watchdog_url", "templates", "not a regular file", true},
+	"a missing token":                      {"secrets/webhook_token", "secrets/webhook_tokens", "credentials_file: ", true},
+	"an undefined template":                {`template "etcd.slack.title"`, `template "etcd.slack.titel"`, `slack_configs[0].title: with an alert: `, true},
+	"a template that fails":                {`{{ template "etcd.since" . }}`, `{{ (index .Alerts 9).StartsAt }}`, "out of range", true},
+	"a template that fails without labels": {`text: '{{ template "etcd.slack.text" . }}'`, `text: '{{ slice .CommonLabels.cluster 0 3 }}'`, "with several alerts: ", true},
+	"a template that fails in HTML":        {`{{ template "etcd.email.html" . }}`, `{{ .Receiver | urlquery | toUpper }}`, "html: with an alert: ", true},
+	"missing templates":                    {"templates/*.tmpl", "tmpl/*.tmpl", "file not found", true},
+	"a data retention that is too short":   {"repeat_interval: 24h", "repeat_interval: 168h", "longer than Alertmanager's --data.retention", true},
+
+	"an unknown receiver":       {"- {receiver: pagerduty, continue: true}", "- {receiver: pager, continue: true}", `there is no receiver "pager"`, false},
+	"a duplicate receiver":      {"- name: watchdog", "- name: nobody", "duplicate receiver", false},
+	"an unknown key":            {"group_wait: 30s", "group_wiat: 30s", "route.group_wiat: unknown key", false},
+	"an unknown key of a route": {"      group_wait: 10s", "      group_wiat: 10s", "route.routes[2].group_wiat: unknown key", false},
+	"an unknown nested key":     {"credentials_file:", "credential_file:", "http_config.authorization.credential_file: unknown key", false},
+	"an unknown key of Slack":   {"short_fields: true", "short_field: true", "slack_configs[0].short_field: unknown key", false},
+	"an invalid duration":       {"group_interval: 5m", "group_interval: 5 minutes", "is not a duration", false},
+	"a zero duration":           {"group_interval: 5m", "group_interval: 0s", "must not be 0", false},
+	"an invalid matcher":        {`severity = "critical"`, `severity == "critical"`, "route.routes[2].matchers[0]: ", false},
+	"an invalid regular expression": {
+		`severity =~ "warning|info"`, `severity =~ "warning|(info"`, "target_matchers[2]: ", false,
+	},
+	"a duplicate key": {"group_wait: 30s", "group_wait: 30s\n  group_wait: 10s", "given twice", false},
+	"invalid YAML":    {"global:", "global: {", "invalid YAML", false},
+}
+
+// We find the mistakes that amtool misses, and also reject those that it finds.
+func TestCheckAlertmanager(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	amtool := buildtest.Tool(t, "amtool")
+	text, dir := defaultConfig(t)
+	check := func(t *testing.T, text string) (file string, err error) {
+		t.Helper()
+		file = filepath.Join(t.TempDir(), "alertmanager.yml")
+		writeFile(t, file, text)
+		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "templates"), os.DirFS(repo+"rules/templates")); err != nil {
+			t.Fatal(err)
+		}
+		return file, filecheck.Alertmanager(file)
+	}
+	if _, err := check(t, text); err != nil {
+		t.Fatalf("the default configuration: %v", err)
+	}
+	for name, m := range mistakes {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if !strings.Contains(text, m.old) {
+				t.Fatalf("there is no %q", m.old)
+			}
+			changed := strings.Replace(text, m.old, m.new, 1)
+			changed = strings.ReplaceAll(changed, dir+"/RELATIVE", "secrets/pagerduty_key")
+			file, err := check(t, changed)
+			if err == nil || !strings.Contains(err.Error(), m.want) || !strings.HasPrefix(err.Error(), file) {
+				t.Errorf("%v\nwant %q", err, m.want)
+			}
+			out, failed := suite.Command(t, amtool, "check-config", file).CombinedOutput()
+			if m.late && failed != nil || !m.late && failed == nil {
+				t.Errorf("amtool: should fail: %v, got %v\n%s", !m.late, failed, out)
+			}
+		})
+	}
+	for file, want := range map[string]string{
+		filepath.Join(dir, "none.yml"): "no such file", filepath.Join(dir, "secrets", "empty"): "must be a mapping",
+	} {
+		if err := filecheck.Alertmanager(file); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", file, err, want)
+		}
+	}
+}
+
+// What works in Alertmanager is no mistake: values of any form, and a pattern for templates
+// without a file, as in the default configuration of kube-prometheus-stack.
+func TestCheckAlertmanagerAccepts(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "alertmanager.yml")
+	writeFile(t, file, `templates: [/etc/alertmanager/none/*.tmpl]
+route: {receiver: tickets}
+receivers:
+  - name: tickets
+    webhook_configs: [{url: 'http://127.0.0.1/', payload: {text: '{{ .CommonAnnotations.summary }}', blocks: [{type: section}]}}]
+    jira_configs: [{api_url: 'http://127.0.0.1/', project: OPS, issue_type: Bug, fields: {customfield_1: {value: etcd}}}]
+`)
+	if out, err := suite.Command(t, buildtest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
+		t.Fatalf("amtool: %v\n%s", err, out)
+	}
+	if err := filecheck.Alertmanager(file); err != nil {
+		t.Error(err)
+	}
+}
+
+// The list of known keys matches the pinned version of Alertmanager.
+func TestKeysAreAlertmanagers(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")
+	cmd.Dir = repo + "tools/alertmanager"
+	var errs strings.Builder
+	cmd.Stderr = &errs
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go run ./keys: %v\n%s", err, errs.String())
+	}
+
+	if *update {
+		writeFile(t, "alertmanager.keys", string(out))
+	}
+	if read(t, "alertmanager.keys") != string(out) {
+		t.Error("alertmanager.keys is out of date: run this test with -update, and read the diff")
+	}
+}
+
+// Webhooks of Slack apps ignore the channel; other addresses follow it.
+func TestSlackWarnings(t *testing.T) {
+	for text, want := range map[string]string{
+		"global: {slack_api_url_file: /url}\nreceivers: [{name: a, slack_configs: [{channel: '#etcd'}]}]\n":                          ":2:49: receivers[0].slack_configs[0].channel: Slack ignores",
+		"receivers: [{name: a, slack_configs: [{api_url: 'https://hooks.slack.com/services/T/B/x', channel: '#etcd'}]}]\n":           "Slack ignores",
+		"receivers: [{name: a, slack_configs: [{api_url: 'https://hooks.slack.com/services/T/B/x'}]}]\n":                             "",
+		"receivers: [{name: a, slack_configs: [{api_url: 'https://mattermost.example.com/hooks/x', channel: '#etcd'}]}]\n":           "",
+		"global: {slack_api_url: 'https://slack.com/api/chat.postMessage'}\nreceivers: [{name: a, slack_configs: [{channel: c}]}]\n": "",
+	} {
+		file := filepath.Join(t.TempDir(), "alertmanager.yml")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(filecheck.SlackWarnings(file)); want == "" && got != "<nil>" || !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %q", text, got, want)
+		}
+	}
+}

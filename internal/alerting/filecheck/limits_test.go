@@ -1,0 +1,148 @@
+package filecheck_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
+)
+
+func checkRules(file string) error { return filecheck.Rules(file, func(string) bool { return true }) }
+
+// expect checks a text as a file. The error must name the file and contain want; "" means no error.
+func expect(t *testing.T, check func(file string) error, text, want string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "input.yml")
+	writeFile(t, file, text)
+
+	err := check(file)
+	if want == "" && err == nil {
+		return
+	}
+	if got := fmt.Sprint(err); want == "" || !strings.HasPrefix(got, file) || !strings.Contains(got, want) {
+		t.Errorf("%.300s\ngot %.600s\nwant %q", text, got, want)
+	}
+}
+
+func inReceiver(key, template string) string {
+	return fmt.Sprintf("route: {receiver: a}\nreceivers: [{name: a, email_configs: [{%s: %q}]}]\n", key, template)
+}
+
+func inAnnotation(template string) string {
+	const rule = "{alert: A, expr: up, labels: {severity: info}, annotations: {summary: %q}}"
+	return fmt.Sprintf("groups: [{name: g, rules: ["+rule+"]}]", template)
+}
+
+func TestTemplatesThatExpand(t *testing.T) {
+	const (
+		steps, depth, size = "limit of 200000 steps", "limit of 500 levels", "limit of 32 MiB"
+		large              = `{{ $x := printf "%0100000d" 0 }}`
+	)
+	grow := func(next string) string { return `{{ $x := "<1" }}{{ range 99 }}{{ $x = ` + next + ` }}{{ end }}` }
+
+	for name, c := range map[string]struct {
+		text, want       string
+		onlyAlertmanager bool
+	}{
+		"writes":             {text: `{{ range 99999999999 }}` + strings.Repeat("x", 9999) + `{{ end }}`, want: size},
+		"loops":              {text: `{{ range 99999999999 }}{{ end }}`, want: steps},
+		"recurses":           {text: `{{ block "a" . }}{{ template "a" }}{{ end }}`, want: depth},
+		"recurses in a loop": {text: `{{ block "a" . }}{{ range 2 }}{{ template "a" }}{{ end }}{{ end }}`, want: depth},
+		"doubles":            {text: grow(`print $x $x`), want: size},
+		"repeats arguments":  {text: large + `{{ print` + strings.Repeat(" $x", 5000) + ` }}`, want: size},
+		"repeats verbs":      {text: large + `{{ printf "` + strings.Repeat("%[1]s", 5000) + `" $x }}`, want: size},
+		"pads":               {text: `{{ printf "` + strings.Repeat("%[1]*[1]d", 9999) + `" 999999 }}`, want: size},
+		"matches":            {text: large + `{{ match $x "" }}`, want: size},
+		"replaces":           {text: large + `{{ reReplaceAll "" $x $x }}`, want: size},
+		"nests lists":        {text: grow(`list $x $x`) + `{{ $x }}`, want: size, onlyAlertmanager: true},
+		"grows in a method": {
+			text: grow(`(index $.Alerts 0).Labels.Names.Join $x`), want: size, onlyAlertmanager: true,
+		},
+		"joins": {
+			text: large + `{{ join $x (stringSlice` + strings.Repeat(` ""`, 5000) + `) }}`,
+			want: size, onlyAlertmanager: true,
+		},
+		"ends": {text: `{{ range $i := 1000 }}{{ if eq $i 5 }}{{ continue }}{{ end }}{{ printf "%*d" 9 $i }}{{ end }}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "mine.tmpl")
+			writeFile(t, file, `{{ define "mine" }}`+c.text+`{{ end }}`)
+			inFile := "templates: ['" + file + "']\n" + inReceiver("html", `{{ template "mine" . }}`)
+
+			expect(t, filecheck.Alertmanager, inReceiver("text", c.text), c.want)
+			expect(t, filecheck.Alertmanager, inFile, c.want)
+			if !c.onlyAlertmanager {
+				expect(t, checkRules, inAnnotation(c.text), c.want)
+			}
+		})
+	}
+}
+
+func TestTemplateFilesAreLimited(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "a.tmpl"), strings.Repeat("x", 1<<20))
+
+	thrice := strings.Repeat("- '"+filepath.Join(dir, "*")+"'\n", 3)
+	expect(t, filecheck.Alertmanager, "templates:\n"+thrice+inReceiver("text", "x"), "limit of 2 MiB")
+	expect(t, filecheck.Alertmanager, "templates: ['"+dir+"']\n"+inReceiver("text", "x"), "not a regular file")
+}
+
+func TestAliasesThatExpand(t *testing.T) {
+	// Each level has the one before it nine times, in place of ALIASES.
+	levels := func(first, next string) string {
+		lines := []string{"kind: List", "items:", "- &a0 " + first}
+		for i := range 20 {
+			aliases := strings.Repeat(fmt.Sprintf("*a%d, ", i), 9)
+			lines = append(lines, fmt.Sprintf("- &a%d %s", i+1, strings.Replace(next, "ALIASES", aliases, 1)))
+		}
+		return strings.Join(lines, "\n")
+	}
+
+	for name, c := range map[string]struct{ text, want string }{
+		"lists":      {text: levels("{kind: Secret}", "{kind: List, items: [ALIASES]}"), want: "limit of 500000 values"},
+		"merge keys": {text: levels("{kind: Secret}", "{<<: [ALIASES]}"), want: "limit of 500000 values"},
+		"text":       {text: levels(strings.Repeat("x", 9999), "[ALIASES]"), want: "limit of 16 MiB"},
+		"a cycle":    {text: "&a {kind: List, items: [*a]}", want: "limit of 100 levels"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			expect(t, checkRules, c.text, c.want)
+			expect(t, filecheck.Alertmanager, c.text, c.want)
+		})
+	}
+}
+
+func TestMergeKeysAreFollowed(t *testing.T) {
+	const group = `groups:
+- name: g
+  rules:
+  - &base {alert: A, expr: up, labels: &labels {severity: info}, annotations: {summary: s}}
+  - `
+	expect(t, checkRules, group+"{<<: *base, alert: B, labels: {<<: [*labels, {severity: page}]}}", "")
+	expect(t, checkRules, group+"{<<: *base, labels: {<<: *labels, severity: page}}", `"page" is not one of`)
+	expect(t, checkRules, group+"{<<: [*base, 5]}", "<<: unknown key")
+
+	const route = "receivers: [{name: a}]\nroute: {receiver: a, routes: [&r {group_wait: 1m}, {<<: *r, receiver: %s}]}"
+	expect(t, filecheck.Alertmanager, fmt.Sprintf(route, "a"), "")
+	expect(t, filecheck.Alertmanager, fmt.Sprintf(route, "b"), `there is no receiver "b"`)
+}
+
+func TestNullIsAbsent(t *testing.T) {
+	for _, null := range []string{"null", "~"} {
+		with := strings.NewReplacer("NULL", null).Replace
+		expect(t, checkRules, with("groups: NULL"), "")
+		expect(t, checkRules, with("{kind: List, items: [NULL, {kind: PrometheusRule, spec: {groups: [NULL]}}]}"), "")
+		expect(t, checkRules, with(`groups: [{name: g, interval: NULL, rules: [NULL,
+  {record: a, alert: NULL, expr: up, for: NULL, keep_firing_for: NULL, labels: NULL, annotations: NULL},
+  {record: NULL, alert: A, expr: up,
+   labels: {severity: info, origin: NULL}, annotations: {summary: s, runbook_url: NULL}}]}]`), "")
+		expect(t, checkRules, with("groups: [{name: g, rules: [{record: a, expr: NULL}]}]"), "expr: is missing")
+
+		expect(t, filecheck.Alertmanager, with(`global: {resolve_timeout: NULL, slack_api_url_file: NULL}
+templates: [NULL]
+route: {receiver: 'null', group_wait: NULL, matchers: NULL, routes: [{receiver: NULL, repeat_interval: NULL}]}
+receivers: [{name: 'null', slack_configs: NULL}]`), "")
+		expect(t, filecheck.Alertmanager, with("route: {receiver: NULL}\nreceivers: [{name: NULL}]"), "has no name")
+	}
+}

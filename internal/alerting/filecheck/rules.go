@@ -1,0 +1,222 @@
+package filecheck
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+)
+
+// Rules reports the problems of rules that promtool does not find: missing parts that
+// our Alertmanager configuration and runbooks rely on, and unknown metrics of ours. It does
+// not check expressions as such; promtool does. The file is a rule file, or has manifests, of
+// which everything but PrometheusRule objects is skipped. metric reports whether a metric
+// exists whose name starts with etcd_monitor_. The error is a config.Problems.
+func Rules(file string, metric func(name string) bool) error {
+	c := &ruleChecker{checker: checker{file: file}, metric: metric, recorded: map[string]bool{}}
+	docs := c.documents()
+	return c.finish(func(ctx context.Context) { c.check(ctx, docs) })
+}
+
+func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
+	if err := c.prepareTemplates(ctx); err != nil {
+		c.fail(nil, "", "%s", err)
+	}
+
+	for i, doc := range docs {
+		if i > 0 && yamlnode.Text(doc, "kind") == "" {
+			c.fail(doc, "", "Prometheus reads only the first document of a rule file")
+		}
+		c.find(doc, "")
+	}
+	if len(c.sets) == 0 && len(c.problems) == 0 {
+		c.fail(nil, "", "has no rules: expected groups, or an object of kind PrometheusRule")
+	}
+
+	for _, s := range c.sets {
+		c.eachRule(s, func(r *yaml.Node, _ string) { c.recorded[yamlnode.Text(r, "record")] = true })
+	}
+	for _, s := range c.sets {
+		c.checkGroups(s)
+		c.eachRule(s, c.checkRule)
+	}
+}
+
+// ruleSet is the list of groups of a rule file or a PrometheusRule.
+type ruleSet struct {
+	groups *yaml.Node
+	path   string
+}
+
+// find adds the rules of a document or object to the sets. Objects can be in a List, as
+// kubectl prints them.
+func (c *ruleChecker) find(n *yaml.Node, path string) {
+	kind, body := yamlnode.Text(n, "kind"), n
+	switch {
+	case strings.HasSuffix(kind, "List"):
+		for i, item := range yamlnode.Present(yamlnode.Get(n, "items")) {
+			c.find(item, yamlnode.IndexPath(yamlnode.KeyPath(path, "items"), i))
+		}
+		return
+	case kind != "" && kind != "PrometheusRule", !c.checkMapping(n, path):
+		return
+	case kind == "":
+		c.checkKeys(n, path, "groups", "namespace") // mimirtool writes one
+	default:
+		path, body = yamlnode.KeyPath(path, "spec"), yamlnode.Get(n, "spec")
+	}
+	path = yamlnode.KeyPath(path, "groups")
+	if body != nil && body.Kind == yaml.MappingNode && yamlnode.Index(body, "groups") >= 0 { // An empty list may be null.
+		c.sets = append(c.sets, ruleSet{yamlnode.Get(body, "groups"), path})
+	} else {
+		c.fail(n, path, "are missing")
+	}
+}
+
+// groupKeys are the keys of groups in Prometheus, Thanos, Mimir and vmalert.
+var groupKeys = strings.Fields(`name interval limit query_offset labels rules partial_response_strategy
+	source_tenants evaluation_delay align_evaluation_time_on_interval
+	type tenant concurrency params headers notifier_headers eval_offset eval_delay eval_alignment debug`)
+
+// checkGroups checks the keys and names of the groups.
+func (c *ruleChecker) checkGroups(s ruleSet) {
+	names := map[string]bool{}
+	c.checkKind(s.groups, s.path, yaml.SequenceNode, "a list of groups")
+	for i, g := range yamlnode.Present(s.groups) {
+		at := yamlnode.IndexPath(s.path, i)
+		c.checkKeys(g, at, groupKeys...)
+		c.checkKind(yamlnode.Get(g, "rules"), at+".rules", yaml.SequenceNode, "a list of rules")
+		switch name := yamlnode.Text(g, "name"); {
+		case name == "":
+			c.fail(g, at+".name", "is missing")
+		case names[name]:
+			c.fail(yamlnode.Get(g, "name"), at+".name", "duplicate group %q", name)
+		default:
+			names[name] = true
+		}
+	}
+}
+
+// checkKind reports a value of another kind, whose content would otherwise go unchecked. It may be
+// missing or empty.
+func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what string) {
+	if n != nil && n.Kind != kind {
+		c.fail(n, path, "must be %s", what)
+	}
+}
+
+type ruleChecker struct {
+	checker
+	metric   func(string) bool
+	standIns template.FuncMap
+	sets     []ruleSet
+	recorded map[string]bool // names recorded by rules in this file
+}
+
+// checkKeys reports all keys except the given ones.
+func (c *ruleChecker) checkKeys(n *yaml.Node, path string, keys ...string) {
+	yamlnode.Each(n, path, func(k, _ *yaml.Node, path string) {
+		if !slices.Contains(keys, k.Value) {
+			c.fail(k, path, "unknown key")
+		}
+	})
+}
+
+func (c *ruleChecker) eachRule(s ruleSet, do func(r *yaml.Node, path string)) {
+	for i, g := range yamlnode.Present(s.groups) {
+		for j, r := range yamlnode.Present(yamlnode.Get(g, "rules")) {
+			do(r, yamlnode.IndexPath(yamlnode.IndexPath(s.path, i)+".rules", j))
+		}
+	}
+}
+
+// ownMetricName matches our metrics and recorded series in an expression.
+var ownMetricName = regexp.MustCompile(`\betcd_(?:monitor|apiserver:)[a-zA-Z0-9_:]*`)
+
+var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
+
+// quoted matches the strings of an expression, such as label values.
+var quoted = regexp.MustCompile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'|`[^`]*`")
+
+func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
+	c.checkKeys(r, path, "alert", "record", "expr", "for", "keep_firing_for", "labels", "annotations", "debug", "update_entries_limit")
+	for _, key := range []string{"labels", "annotations"} {
+		c.checkKind(yamlnode.Get(r, key), yamlnode.KeyPath(path, key), yaml.MappingNode, "a mapping")
+	}
+	for _, key := range []string{"for", "keep_firing_for"} {
+		if v := yamlnode.Get(r, key); v != nil {
+			if _, err := model.ParseDuration(v.Value); err != nil {
+				c.fail(v, yamlnode.KeyPath(path, key), "%q is not a duration like 5m", v.Value)
+			}
+		}
+	}
+
+	expr := yamlnode.Get(r, "expr")
+	if expr == nil || strings.TrimSpace(expr.Value) == "" {
+		c.fail(r, path+".expr", "is missing")
+		return
+	}
+
+	// The native rules consult the exporter's records if those are loaded too, and work without.
+	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native
+	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
+		base := histogramSuffix.ReplaceAllString(name, "")
+		if !c.recorded[name] && !c.metric(name) && !c.metric(base) && !strings.Contains(name, ":") {
+			c.fail(expr, path+".expr", "there is no metric %s", name)
+		}
+		optional := native && strings.HasPrefix(name, "etcd_monitor:")
+		if strings.Contains(name, ":") && !c.recorded[name] && !optional {
+			c.fail(expr, path+".expr", "no rule in this file records %s", name)
+		}
+	}
+
+	if (yamlnode.Get(r, "alert") == nil) == (yamlnode.Get(r, "record") == nil) {
+		c.fail(r, path, "must have either alert or record")
+		return
+	}
+	if yamlnode.Get(r, "alert") != nil {
+		c.checkAlert(r, path)
+	}
+}
+
+// severities are those that our Alertmanager routes handle.
+var severities = []string{"critical", "warning", "info", "none"}
+
+func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
+	labels, notes := yamlnode.Get(r, "labels"), yamlnode.Get(r, "annotations")
+	switch s := yamlnode.Get(labels, "severity"); {
+	case s == nil:
+		c.fail(r, path+".labels.severity", "is missing: only the default route of the bundled Alertmanager configuration handles this alert")
+	case !slices.Contains(severities, s.Value):
+		c.fail(s, path+".labels.severity", "%q is not one of %s: only the default route of the bundled Alertmanager configuration handles this alert",
+			s.Value, strings.Join(severities, ", "))
+	}
+
+	needed := []string{"summary"}
+	if yamlnode.Get(labels, "origin") != nil { // a bundled alert, perhaps changed
+		needed = append(needed, "description", "runbook_url")
+	}
+	for _, key := range needed {
+		if yamlnode.Text(notes, key) == "" {
+			c.fail(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications show it")
+		}
+	}
+	if u := yamlnode.Get(notes, "runbook_url"); u != nil && !strings.HasPrefix(u.Value, "https://") && !strings.HasPrefix(u.Value, "http://") {
+		c.fail(u, path+".annotations.runbook_url", "%q is not a URL", u.Value)
+	}
+
+	yamlnode.Each(labels, path+".labels", func(_, v *yaml.Node, path string) {
+		valid := c.checkTemplate(v, path)
+		if (valid && strings.Contains(v.Value, "$value")) || strings.Contains(v.Value, ".Value") {
+			c.fail(v, path, "a value in a label creates a new alert at every evaluation: use an annotation")
+		}
+	})
+	yamlnode.Each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })
+}

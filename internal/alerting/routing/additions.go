@@ -1,0 +1,122 @@
+package routing
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+)
+
+// ours matches the alerts of the bundled rules, and no others.
+var ours = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(rulefile.Names, "|") + `"`}
+
+// prefix keeps our receivers and anchors apart from those of the file that they are added to.
+const prefix = "etcd-"
+
+const additionsPreface = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
+# the same name in your file, and put the route before your own. None of it touches other alerts.
+# The inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
+
+const inhibitionsPreface = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
+# etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
+
+// Additions returns the configuration as entries for the lists of an existing one: a route that takes
+// only our alerts, and the receivers, inhibition rules and templates that it needs. templates is the
+// pattern by which that Alertmanager finds them.
+func (d *Delivery) Additions(templates string) ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	route := yamlnode.Mapping("matchers", matchers(ours...))
+	route.Content = append(route.Content, yamlnode.Get(top, "route").Content...)
+	yamlnode.Descend(route, func(n *yaml.Node) {
+		n.HeadComment = "" // The comments speak of the top route of a whole file.
+		switch {
+		case n.Kind == yaml.AliasNode:
+			n.Value = prefix + n.Value
+		case n.Anchor != "":
+			n.Anchor = prefix + n.Anchor
+		case yamlnode.Text(n, "receiver") != "":
+			yamlnode.Set(n, "receiver", prefix+yamlnode.Text(n, "receiver"))
+		}
+	})
+
+	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
+		yamlnode.Set(receiver, "name", prefix+yamlnode.Text(receiver, "name"))
+		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
+			yamlnode.Set(email, "require_tls", true) // The other file may have changed this default.
+		}
+		inheritGlobal(yamlnode.Get(top, "global"), "smtp_", yamlnode.Get(receiver, "email_configs"))
+		inheritGlobal(yamlnode.Get(top, "global"), "slack_", yamlnode.Get(receiver, "slack_configs"))
+	}
+
+	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Get(top, "receivers"),
+		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"), "templates", yamlnode.List(templates))
+	additions.HeadComment = withRequirements(additionsPreface, d.Requirements)
+	return yamlnode.Dump(additions)
+}
+
+// Mutes is Additions for people whose own routes and receivers are to deliver our alerts. Its route takes
+// only those alerts that exist to mute others.
+func (d *Delivery) Mutes() ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	route := yamlnode.Mapping("matchers", matchers(append(slices.Clone(ours), `severity = "none"`)...), "receiver", prefix+"nobody")
+	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Sequence(yamlnode.Mapping("name", prefix+"nobody")),
+		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+	additions.HeadComment = additionsPreface
+	return yamlnode.Dump(additions)
+}
+
+// Inhibitions is Mutes for rules without helper alerts, which need no route.
+func (d *Delivery) Inhibitions() ([]byte, error) {
+	top, err := d.read()
+	if err != nil {
+		return nil, err
+	}
+
+	additions := yamlnode.Mapping("inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+	additions.HeadComment = inhibitionsPreface
+	return yamlnode.Dump(additions)
+}
+
+func (d *Delivery) read() (*yaml.Node, error) {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(d.Config, &doc); err != nil {
+		return nil, fmt.Errorf("read the configuration of Alertmanager: %w", err)
+	}
+	if len(doc.Content) == 0 || yamlnode.Get(doc.Content[0], "route") == nil {
+		return nil, errors.New("the configuration of Alertmanager has no route")
+	}
+	return doc.Content[0], nil
+}
+
+// inheritGlobal copies our global settings of a channel to where it is configured, because the section
+// global of the other file is not ours. There, each has the same name without the channel's.
+func inheritGlobal(global *yaml.Node, channel string, configs *yaml.Node) {
+	for _, config := range yamlnode.Items(configs) {
+		yamlnode.Each(global, "", func(key, value *yaml.Node, _ string) {
+			if name, ok := strings.CutPrefix(key.Value, channel); ok {
+				yamlnode.Set(config, name, value)
+			}
+		})
+	}
+}
+
+func matchers(all ...string) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, matcher := range all {
+		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.SingleQuotedStyle, Value: matcher})
+	}
+	return n
+}

@@ -1,0 +1,120 @@
+package routing
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// receivers keeps the receivers of the enabled channels and fills in their
+// settings. In our default file, the webhook is etcd-monitor itself; in the
+// configuration, it is someone else's.
+func (r *renderer) receivers() {
+	all := yamlnode.Get(r.top, "receivers")
+	var kept []*yaml.Node
+	for _, n := range yamlnode.Items(all) {
+		switch name := yamlnode.Text(n, "name"); name {
+		case "nobody":
+			kept = append(kept, n)
+		case "watchdog":
+			if r.alerts.WatchdogFile != "" {
+				yamlnode.Set(yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0], "url_file", r.alerts.WatchdogFile)
+				kept = append(kept, n)
+			}
+		case "webhook":
+			kept = append(kept, r.webhooks(n)...)
+		default:
+			if r.enabled(name) {
+				r.receiver(name, n)
+				kept = append(kept, n)
+			}
+		}
+	}
+	all.Content = kept
+}
+
+func (r *renderer) receiver(name string, n *yaml.Node) {
+	c := yamlnode.Items(yamlnode.Get(n, name+"_configs"))[0]
+	switch name {
+	case "pagerduty":
+		p := r.alerts.PagerDuty
+		yamlnode.Set(c, "routing_key_file", r.file(p.KeyFile, "alerts.pagerduty.integration_key", "pagerduty_key", p.Key))
+	case "slack":
+		s := r.alerts.Slack
+		yamlnode.Drop(c, "channel")
+		if s.Channel != "" {
+			yamlnode.Set(c, "channel", s.Channel)
+		}
+		yamlnode.Set(c, "username", s.Username)
+		if s.Emoji != "" {
+			yamlnode.Set(c, "icon_emoji", s.Emoji)
+		}
+	case "email":
+		yamlnode.Set(c, "to", strings.Join(r.alerts.Email.To, ", "))
+	}
+}
+
+// webhooks creates the receivers of both webhook channels from the one in the
+// default file.
+func (r *renderer) webhooks(shipped *yaml.Node) []*yaml.Node {
+	var made []*yaml.Node
+	if w := r.alerts.Webhook; w.Enabled {
+		n := yamlnode.Clone(shipped)
+		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
+		yamlnode.Drop(c, "url", "http_config")
+		c.HeadComment, c.Content[0].HeadComment = "", ""
+		yamlnode.Set(c, "url_file", r.file("", "alerts.webhook.url", "webhook_url", w.URL))
+		if h := r.headers(); h != nil {
+			yamlnode.Set(c, "http_config", h)
+		}
+		made = append(made, n)
+	}
+
+	if r.alerts.Console.Enabled {
+		n := yamlnode.Clone(shipped)
+		yamlnode.Set(n, "name", "console")
+		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
+		yamlnode.Set(c, "url", strings.TrimSuffix(r.o.ConsoleURL, "/")+"/api/v1/alerts/webhook")
+		if file := r.alerts.Console.TokenFile; file != "" {
+			yamlnode.Set(yamlnode.Get(yamlnode.Get(c, "http_config"), "authorization"), "credentials_file", file)
+		} else {
+			yamlnode.Drop(c, "http_config")
+		}
+		made = append(made, n)
+	}
+	return made
+}
+
+// authorization splits a header for which Alertmanager has the setting of that name.
+func authorization(name string, value config.Secret) (kind, credentials string, ok bool) {
+	kind, credentials, ok = strings.Cut(value.Reveal(), " ")
+	return kind, credentials, ok && strings.EqualFold(name, "authorization")
+}
+
+// headers returns the HTTP headers for the webhook, nil if there are none.
+func (r *renderer) headers() *yaml.Node {
+	h := r.alerts.Webhook.Headers
+	if len(h) == 0 {
+		return nil
+	}
+	out, others := yamlnode.Mapping(), yamlnode.Mapping()
+	for _, name := range slices.Sorted(maps.Keys(h)) {
+		key := "alerts.webhook.headers." + name
+		if kind, credentials, ok := authorization(name, h[name]); ok {
+			file := r.file("", key, "webhook_credentials", config.Secret(credentials))
+			yamlnode.Set(out, "authorization", yamlnode.Mapping("type", kind, "credentials_file", file))
+			continue
+		}
+		file := r.file("", key, "webhook_header_"+strings.ToLower(name), h[name])
+		yamlnode.Set(others, name, yamlnode.Mapping("files", yamlnode.List(file)))
+	}
+	if len(others.Content) > 0 {
+		yamlnode.Set(out, "http_headers", others)
+	}
+	return out
+}

@@ -1,0 +1,36 @@
+package routing
+
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// requirements returns a sentence for each setting that Alertmanager 0.25, the oldest that the manual
+// names, cannot use. Writing a URL in place of its file would suit that version, but reveal a secret.
+func requirements(a config.Alerts) []string {
+	const refused = ": an earlier one does not start with "
+	var all []string
+
+	if a.WatchdogFile != "" {
+		all = append(all, "alerts.watchdog_url_file requires Alertmanager 0.26"+refused+"url_file.")
+	}
+	if a.Webhook.Enabled {
+		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
+		for name, value := range a.Webhook.Headers {
+			if _, _, ok := authorization(name, value); !ok {
+				all = append(all, "alerts.webhook.headers requires Alertmanager 0.28"+refused+"http_headers.")
+				break
+			}
+		}
+	}
+	if a.Email.Enabled && a.Email.Username != "" && a.Email.PasswordFile != "" {
+		all = append(all, "alerts.email.password_file requires Alertmanager 0.27 if the file ends with a newline.")
+	}
+	return all
+}
+
+// withRequirements appends sentences to the comment at the top of a file.
+func withRequirements(comment string, sentences []string) string {
+	return strings.Join(append([]string{comment}, sentences...), "\n# ")
+}

@@ -1,0 +1,40 @@
+package rulefile
+
+import (
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+)
+
+// WatchdogAlert is the name of the dead man's switch, the only alert of severity none that may have a receiver.
+const WatchdogAlert = "EtcdMonitorWatchdog"
+
+// withoutHelpers removes the alerts of severity none from a rule file, and the groups that have nothing else.
+func withoutHelpers(file []byte, keepWatchdog bool) ([]byte, error) {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(file, &doc); err != nil {
+		return nil, fmt.Errorf("remove the helper alerts: %w", err)
+	}
+
+	groups := yamlnode.Get(doc.Content[0], "groups")
+	for _, group := range yamlnode.Items(groups) {
+		rules := yamlnode.Get(group, "rules")
+		rules.Content = slices.DeleteFunc(rules.Content, func(rule *yaml.Node) bool {
+			alert := yamlnode.Text(rule, "alert")
+			stays := alert == "" || alert == WatchdogAlert && keepWatchdog
+			return !stays && yamlnode.Text(yamlnode.Get(rule, "labels"), "severity") == "none"
+		})
+	}
+	groups.Content = slices.DeleteFunc(groups.Content, func(group *yaml.Node) bool { return len(yamlnode.Items(yamlnode.Get(group, "rules"))) == 0 })
+
+	// The encoder adds line breaks to a folded text that has indented lines.
+	yamlnode.Descend(groups, func(n *yaml.Node) {
+		if n.Style == yaml.FoldedStyle {
+			n.Style = yaml.LiteralStyle
+		}
+	})
+	return yamlnode.Dump(&doc)
+}

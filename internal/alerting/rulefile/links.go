@@ -1,0 +1,56 @@
+package rulefile
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// RunbookBaseURL is the URL that runbook links in the rules start with.
+const RunbookBaseURL = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
+
+// Links replaces the links in alerts, for sites that cannot reach ours. Empty
+// fields change nothing: runbooks then link to our repository, and dashboard
+// links have no host, because we do not know the address of your Grafana.
+type Links struct {
+	Runbooks   string // URL of the directory of runbooks
+	Dashboards string // URL of Grafana
+}
+
+// replace puts the links into a rule file.
+func (l Links) replace(text []byte) ([]byte, error) {
+	var pairs []string
+	if l.Runbooks != "" {
+		base, err := baseURL(l.Runbooks)
+		if err != nil {
+			return nil, fmt.Errorf("--runbook-base-url: %w", err)
+		}
+		pairs = append(pairs, RunbookBaseURL, base)
+	}
+	if l.Dashboards != "" {
+		base, err := baseURL(l.Dashboards)
+		if err != nil {
+			return nil, fmt.Errorf("--dashboard-base-url: %w", err)
+		}
+		pairs = append(pairs, "dashboard_url: /d/", "dashboard_url: "+base+"d/")
+	}
+	return []byte(strings.NewReplacer(pairs...).Replace(string(text))), nil
+}
+
+// baseURL returns the URL with a slash at the end. It rejects characters with a
+// special meaning in YAML or templates.
+func baseURL(s string) (string, error) {
+	u, err := url.Parse(s)
+	switch {
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", u.RawQuery != "", u.Fragment != "":
+		return "", fmt.Errorf("%s is not a URL like https://host.example.com/path/", config.Quote(s))
+	case u.User != nil:
+		return "", errors.New("the URL must not contain a user name or password, which everyone could see")
+	case strings.ContainsAny(s, " \t\r\n\"'`{}#&*!|>%@\\"):
+		return "", fmt.Errorf("%s contains characters that are not allowed in a rule file", config.Quote(s))
+	}
+	return strings.TrimSuffix(s, "/") + "/", nil
+}

@@ -1,0 +1,74 @@
+package rulefile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// noQuota is the expression in the rules for API servers that the quotas replace.
+const noQuota = "vector(0)"
+
+// minQuota is less than any real quota, and more than a number whose unit was forgotten.
+const minQuota = 1 << 20
+
+// Quotas are the database quotas in bytes, by the label cluster. The key "" stands for all
+// other clusters.
+type Quotas map[string]int64
+
+// ParseQuotas reads quotas that are written as SIZE or CLUSTER=SIZE.
+func ParseQuotas(values []string) (Quotas, error) {
+	quotas := Quotas{}
+	for _, value := range values {
+		cluster, size := "", value
+		if i := strings.LastIndex(value, "="); i > 0 {
+			cluster, size = value[:i], value[i+1:]
+		}
+
+		n, err := config.ParseSize(size)
+		switch {
+		case err != nil:
+			return nil, err
+		case n < minQuota:
+			return nil, fmt.Errorf("%s is less than 1MiB: add a unit, as in 8GiB", config.Quote(size))
+		case quotas[cluster] != 0:
+			return nil, fmt.Errorf("%s is the second quota for the same clusters", config.Quote(value))
+		}
+		quotas[cluster] = n
+	}
+	return quotas, nil
+}
+
+// Apply puts the quotas into the rules for API servers, which may be a rule file or a PrometheusRule.
+func (q Quotas) Apply(text []byte) ([]byte, error) {
+	if len(q) == 0 {
+		return nil, errors.New("there is no quota")
+	}
+	if bytes.Count(text, []byte(" "+noQuota+"\n")) != 1 {
+		return nil, errors.New("these rules take no quota")
+	}
+
+	var series []string
+	for _, cluster := range slices.Sorted(maps.Keys(q)) {
+		expr := fmt.Sprintf("vector(%d)", q[cluster])
+		if cluster != "" {
+			expr = ofCluster(expr, cluster)
+		}
+		series = append(series, expr)
+	}
+	return bytes.Replace(text, []byte(" "+noQuota+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
+}
+
+// ofCluster gives a quota the label name. It also gets the label cluster, by which released versions named it, but
+// only if the targets have that label: otherwise it would hide an external label of that name.
+func ofCluster(quota, cluster string) string {
+	// In the replacement of label_replace, $ would refer to a group.
+	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))
+	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)
+	return fmt.Sprintf("(%s and on (cluster) etcd_apiserver:scraped or on (name) %s)", labelled, named)
+}

@@ -1,0 +1,135 @@
+package rulefile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// limited names the native rule in which each limit stands: a recorded series, or an alert and its severity.
+var limited = map[string]string{
+	config.ThresholdMaxLeaderChangesPerHour: "EtcdServerLeaderFlapping warning",
+	config.ThresholdMaxPendingProposals:     "EtcdServerProposalsPending warning",
+	config.ThresholdDBQuotaRatioWarning:     "EtcdServerDatabaseNearQuota warning",
+	config.ThresholdDBQuotaRatioCritical:    "EtcdServerDatabaseNearQuota critical",
+	config.ThresholdWALFsyncWarning:         "EtcdServerWALFsyncSlow warning",
+	config.ThresholdWALFsyncCritical:        "EtcdServerWALFsyncSlow critical",
+	config.ThresholdBackendCommit:           "EtcdServerBackendCommitSlow warning",
+	config.ThresholdWatchers:                "EtcdServerWatcherExplosion warning",
+	config.ThresholdKeysFallRatio:           "etcd_server:keys_fell",
+	config.ThresholdKeysFallMin:             "etcd_server:keys_fell",
+	config.LimitLeasesPerHour:               "EtcdServerLeaseExplosion warning",
+	config.LimitPeerRoundTrip:               "EtcdServerPeerRoundTripSlow warning",
+	config.LimitRequestDuration:             "EtcdServerGRPCRequestsSlow warning",
+}
+
+// statusURL is the annotation that links to the status page. In a form, it lacks the page's address.
+const statusURL = "status_url"
+
+// Form returns a rule file with a slot wherever sites differ, for the Helm chart to fill.
+func Form(files fs.FS, name string) ([]byte, error) {
+	top, err := readForm(files, name)
+	if err != nil {
+		return nil, err
+	}
+	yamlnode.Descend(top, func(n *yaml.Node) { n.HeadComment, n.FootComment = "", "" })
+	return yamlnode.Dump(top)
+}
+
+// forSite returns a rule file with the labels and limits of a site.
+func forSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
+	top, err := readForm(files, name)
+	if err != nil {
+		return nil, err
+	}
+
+	yamlnode.Descend(top, func(n *yaml.Node) { n.Value = site.Fill(n.Value) })
+	yamlnode.Descend(top, func(n *yaml.Node) {
+		switch link := yamlnode.Get(n, statusURL); {
+		case link == nil:
+		case statusPage == "":
+			yamlnode.Drop(n, statusURL)
+		default:
+			link.Value = strings.TrimSuffix(statusPage, "/") + link.Value
+		}
+	})
+
+	top.Content[0].HeadComment += "\n#\n# Rendered for one site. Where comments say `cluster`, the rules use: " +
+		strings.Join(site.Identity(), ", ") + "."
+	return yamlnode.Dump(top)
+}
+
+func readForm(files fs.FS, name string) (*yaml.Node, error) {
+	source, err := bundled(files, name)
+	if err != nil {
+		return nil, err
+	}
+	var doc yaml.Node
+	if err := yaml.Unmarshal(source, &doc); err != nil {
+		return nil, fmt.Errorf("rules %s: %w", name, err)
+	}
+
+	top := doc.Content[0]
+	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
+		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
+			if err := errors.Join(formExpression(name, rule), formAnnotations(name, rule)); err != nil {
+				return nil, fmt.Errorf("%s:%d: %w", FileName(name), rule.Line, err)
+			}
+		}
+	}
+	return top, nil
+}
+
+func formExpression(name string, rule *yaml.Node) (err error) {
+	id := yamlnode.Text(rule, "record")
+	if id == "" {
+		id = yamlnode.Text(rule, "alert") + " " + yamlnode.Text(yamlnode.Get(rule, "labels"), "severity")
+	}
+	options := promql.Options{Native: name == Native, Limits: map[string]float64{}}
+	for _, limit := range config.NativeLimits() {
+		if limited[limit.Name] == id {
+			options.Limits[limit.Name] = limit.Value
+		}
+	}
+
+	expr := yamlnode.Get(rule, "expr")
+	expr.Style = yaml.LiteralStyle
+	expr.Value, err = promql.QueryForm(expr.Value, options)
+	return err
+}
+
+func formAnnotations(name string, rule *yaml.Node) (err error) {
+	annotations := yamlnode.Get(rule, "annotations")
+	if annotations == nil {
+		return nil
+	}
+	yamlnode.Set(annotations, statusURL, statusPath(name, rule))
+
+	for pair := range slices.Chunk(annotations.Content, 2) {
+		key, value := pair[0], pair[1]
+		if value.Value, err = promql.TemplateForm(value.Value); err != nil {
+			return fmt.Errorf("%s: %w", key.Value, err)
+		}
+		if key.Value == "dashboard_url" && strings.Contains(value.Value, "?") {
+			value.Value += promql.KeepSlot("{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}")
+		}
+	}
+	return nil
+}
+
+// statusPath returns the page that an alert links to. Only an alert on what the exporter has observed is
+// sure to have a name of a cluster that the exporter knows.
+func statusPath(name string, rule *yaml.Node) string {
+	if subject := yamlnode.Text(yamlnode.Get(rule, "labels"), "type"); name != Exporter || subject == "monitoring" || subject == "benchmark" {
+		return "/"
+	}
+	return `/clusters/{{ $labels.cluster | urlquery | reReplaceAll "[+]" "%20" }}`
+}

@@ -1,0 +1,116 @@
+package ruletest
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+)
+
+// TestDocument compares docs/alerts.md with the rules. After a change, run `go
+// test ./internal/ruletest -update` to rewrite it.
+func TestDocument(t *testing.T) {
+	var b strings.Builder
+	b.WriteString(preface)
+	for _, s := range sections {
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| alert | severity | after | summary |\n|---|---|---|---|\n", s.file, s.about)
+		for _, r := range rulesOf(t, s.file) {
+			if r.Alert != "" {
+				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n", r.Alert, docs.RunbookName(r.Alert), r.Labels["severity"], lasting(r), summaryOf(r))
+			}
+		}
+	}
+	if strings.Contains(b.String(), "{{") {
+		t.Error("the document contains a template action that summaryOf does not support")
+	}
+	golden(t, "../docs/alerts.md", b.String())
+}
+
+const preface = `# Alerts
+
+This page lists every alert, with a link to its runbook. It is generated from the rules by ` + "`make docs`" + `. [Alerting](alerting.md) explains how to load the rules and deliver the alerts.
+
+In the tables, *after* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
+
+* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes native warnings that repeat those of the exporter. Each file pages by itself.
+* ` + "`dashboard_url`" + ` is only a path until you set the address of Grafana: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
+
+## Labels
+
+| label | meaning |
+|---|---|
+| ` + "`severity`" + ` | ` + "`critical`" + `, ` + "`warning`" + ` or ` + "`info`" + `. It is ` + "`none`" + ` for alerts that only mute warnings, and for EtcdMonitorWatchdog. |
+| ` + "`origin`" + ` | The rule file: ` + "`exporter`" + `, ` + "`native`" + ` or ` + "`apiserver`" + `. |
+| ` + "`kind`" + ` | What happened, such as ` + "`quorum_lost`" + `. An alert of the exporter and the native alert for the same fault have the same kind, which lets Alertmanager recognise duplicates. |
+| ` + "`type`" + ` | The broad category of the fault. |
+| ` + "`cluster`" + ` | The name of the etcd cluster, if the alert is about one. |
+| ` + "`member`" + ` | The member, if the alert is about one. |
+
+Labels never contain measured values.
+
+## Annotations
+
+| annotation | content |
+|---|---|
+| ` + "`summary`" + ` | The cluster and the fault, in one line. |
+| ` + "`description`" + ` | The figures, and the consequences. |
+| ` + "`command`" + ` | The first command to run. In the exporter's set, it names the cluster and the configuration file: that of the package, or the one that was given to ` + "`render all`" + `, or with an absolute path to ` + "`render rules`" + `. Where either is missing, it refuses. So keep the endpoints in that file, and give each cluster its own name. The chart runs it in a pod. The native set knows no configuration, so its commands use the etcd of the host that they run on. |
+| ` + "`run_on`" + ` | Where to run that command. |
+| ` + "`resolved`" + ` | The fault in the past tense, for the message that the alert has ended. |
+
+## Thresholds
+
+Set thresholds in the configuration of etcd-monitor, not in the rule files. A reload applies them, and Prometheus reads them from the metric ` + "`etcd_monitor_threshold`" + `:
+
+` + "```yaml" + `
+monitoring:
+  thresholds: {max_latency_ms: 200}     # for all clusters
+clusters:
+  - name: prod
+    endpoints: [https://10.0.0.1:2379]
+    thresholds: {max_latency_ms: 50}    # for this one
+` + "```" + `
+
+[Configuration](configuration.md#monitoring) lists all of them with their flags. The native rules have their limits in the file: set ` + "`prometheus.native_limits`" + `, and render them again.
+`
+
+var sections = []struct{ file, about string }{
+	{exporterRules, "These are the exporter's rules. They require only the metrics of the exporter. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. It is on by default."},
+	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. Recorded series then have the label `job` in place of `cluster`. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The label `via` is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires that etcd runs with `--metrics=extensive`."},
+	{apiServerRules, "These rules require only the metrics of the Kubernetes API server, and the quota of the database, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
+}
+
+// lasting returns how long the condition must last, and how long the alert
+// stays active.
+func lasting(r rule) string {
+	text := "immediately"
+	if r.For != "" {
+		text = r.For
+	}
+	if r.KeepFiringFor != "" {
+		text += ", kept " + r.KeepFiringFor
+	}
+	return text
+}
+
+var (
+	either = regexp.MustCompile(`\{\{ if [^{}]* \}\}(.*?)\{\{ else \}\}(.*?)\{\{ end \}\}`)
+	gauged = regexp.MustCompile(`\{\{ if \$value \}\}(.*?)(?:\{\{ else \}\}.*?)?\{\{ end \}\}`)
+	maybe  = regexp.MustCompile(`\{\{ with \$labels\.(\w+) \}\} \{\{ \. \}\}\{\{ end \}\}`)
+	looked = regexp.MustCompile(`\{\{ with printf .*\{\{ end \}\}`)
+	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+)+ \}\}`)
+	label  = regexp.MustCompile(`\{\{ \$labels\.(\w+)(?: \| \w+)? \}\}`)
+	value  = regexp.MustCompile(`\{\{ \$value(?: \| \w+)? \}\}`)
+)
+
+// summaryOf returns the summary, with names in place of the template actions.
+func summaryOf(r rule) string {
+	text := gauged.ReplaceAllString(looked.ReplaceAllString(r.Annotations["summary"], ""), "$1")
+	text = either.ReplaceAllString(strings.ReplaceAll(text, "{{ else if $value }}", " or "), "$1 or $2")
+	text = maybe.ReplaceAllString(text, " *$1*")
+	text = first.ReplaceAllString(text, "*$1*")
+	text = label.ReplaceAllString(text, "*$1*")
+	return strings.ReplaceAll(value.ReplaceAllString(text, "*N*"), "|", `\|`)
+}

@@ -1,6 +1,0 @@
-//go:build !race
-
-package rules
-
-// slowdown is how many times longer the checks take than in a released program.
-const slowdown = 1
