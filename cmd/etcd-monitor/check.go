@@ -78,6 +78,9 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	fmt.Fprintf(stdout, "SUCCESS: %s is valid (%s)\n", name, display.Count(len(f.Clusters()), "cluster"))
 	printAccess(stdout, f)
 	printRemedies(stdout, f)
+	for _, note := range config.RoundedLimits(f) {
+		fmt.Fprintf(stdout, "%s: note: %s: %s\n", note.Origin, note.Key, note.Message)
+	}
 	return nil
 }
 

@@ -33,7 +33,8 @@ var prometheusKeys = []key{
 			"With `watchdog`, it stays in any case, for a route of your own.",
 	},
 	{path: nativeLimits, kind: kindSection, doc: "Limits of the native rules, which cannot read the exporter's thresholds. " +
-		"They are written into the rules when those are rendered."},
+		"They are written into the rules when those are rendered. " +
+		"A duration acts like the next bound of a histogram bucket, which `check config` prints if you change it."},
 }
 
 const (

@@ -1,0 +1,95 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+)
+
+// objectiveBounds are the buckets of the probes' histogram from which the rules choose one for the latency
+// objective, in seconds. They record it as etcd_monitor:latency_bound.
+var objectiveBounds = []float64{0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5}
+
+// bucketedLimit describes a native limit that its alert compares with the lower bound of a bucket.
+type bucketedLimit struct {
+	alert string
+	// highest is the lower bound of the last finite bucket, in seconds. Each bound is twice the one before it.
+	highest float64
+	// readsMean is true if a mean that reaches the limit is enough too.
+	readsMean bool
+}
+
+var bucketedLimits = map[string]bucketedLimit{
+	ThresholdWALFsyncWarning:  {alert: "EtcdServerWALFsyncSlow", highest: 4.096, readsMean: true},
+	ThresholdWALFsyncCritical: {alert: "EtcdServerWALFsyncSlow", highest: 4.096, readsMean: true},
+	ThresholdBackendCommit:    {alert: "EtcdServerBackendCommitSlow", highest: 4.096, readsMean: true},
+	LimitPeerRoundTrip:        {alert: "EtcdServerPeerRoundTripSlow", highest: 1.6384},
+	LimitRequestDuration:      {alert: "EtcdServerGRPCRequestsSlow", highest: 4.096},
+}
+
+// RoundedLimits returns a note for each limit that an alert cannot apply exactly, because it is not the bound
+// of a histogram bucket. Limits that have their default value are left out.
+func RoundedLimits(f *File) []Warning {
+	d := f.c.doc
+	var notes []Warning
+	add := func(path, message string) {
+		note := Warning{Origin: d.settings[path].origin, Key: path, Message: message}
+		if message != "" && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+
+	for _, cluster := range d.clusterPaths() {
+		path := d.inherited(cluster + ".thresholds.max_latency_ms")
+		add(path, objectiveNote(d.thresholds(cluster).Value(ThresholdMaxLatency)))
+	}
+
+	for _, spec := range nativeLimitSpecs {
+		path := nativeLimits + "." + spec.Name
+		limit := number(d.settings[path].value)
+		if bucketed, ok := bucketedLimits[spec.Name]; ok && limit != spec.Value {
+			add(path, bucketed.note(limit))
+		}
+	}
+	return notes
+}
+
+// objectiveNote says how the latency objective treats a limit in seconds, "" if it applies exactly.
+func objectiveNote(limit float64) string {
+	next, exact := slices.BinarySearch(objectiveBounds, limit)
+	if exact {
+		return ""
+	}
+	return actsLike(limit, objectiveBounds[min(next, len(objectiveBounds)-1)], "EtcdLatencySLOBurn")
+}
+
+// note says how the alert treats a limit in seconds, "" if it applies exactly.
+func (b bucketedLimit) note(limit float64) string {
+	if limit > b.highest {
+		return fmt.Sprintf("is above %s, the maximum that %s derives from etcd's histogram buckets, so it may never fire",
+			secondsText(b.highest), b.alert)
+	}
+
+	bound := b.highest
+	for bound > limit && bound/2 >= limit {
+		bound /= 2
+	}
+
+	switch {
+	case bound-limit < 1e-9: // The conversion of a duration to seconds is not exact.
+		return ""
+	case b.readsMean:
+		return actsLike(limit, bound, b.alert) + ", unless the mean reaches the limit too"
+	}
+	return actsLike(limit, bound, b.alert)
+}
+
+func actsLike(limit, bound float64, alert string) string {
+	return fmt.Sprintf("%s acts like %s, a bound of a histogram bucket, in %s", secondsText(limit), secondsText(bound), alert)
+}
+
+func secondsText(seconds float64) string {
+	if seconds >= 1 {
+		return fmt.Sprintf("%.10gs", seconds)
+	}
+	return fmt.Sprintf("%.10gms", seconds*1000)
+}
