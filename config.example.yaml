@@ -200,7 +200,8 @@ logging:
 # Notification channels, from which `etcd-monitor render alertmanager` generates the
 # configuration of Alertmanager. File names are paths on the Alertmanager host.
 alerts:
-  dedup_window: 5m
+  # If you set this, it also applies to critical alerts, which otherwise use 1m.
+  #dedup_window: 5m
   #repeat_interval: 4h
   #watchdog_url_file: /etc/alertmanager/secrets/watchdog_url
   email:

@@ -169,6 +169,28 @@ func TestChartDeliversByOperator(t *testing.T) {
 	}
 }
 
+func TestChartGroupIntervals(t *testing.T) {
+	suite.Kubernetes(t)
+	for _, c := range []struct{ window, pages, others string }{
+		{pages: "1m", others: "5m"},
+		{window: "5m", pages: "5m", others: "5m"},
+		{window: "1d", pages: "1d", others: "1d"},
+		{window: "1.5m", pages: "90s", others: "90s"},
+	} {
+		values := []string{"preset=kubeadm", "alertmanager.receivers.critical.webhookConfigs[0].url=http://127.0.0.1/"}
+		if c.window != "" {
+			values = append(values, "config.alerts.dedup_window="+c.window)
+		}
+		delivery := objects(t, template(t, "alertmanager.yaml", values...))["AlertmanagerConfig"]
+
+		pages := in[string](t, delivery, "spec", "route", "routes", 0, "groupInterval")
+		others := in[string](t, delivery, "spec", "route", "groupInterval")
+		if pages != c.pages || others != c.others {
+			t.Errorf("%s for pages and %s for others, want %+v", pages, others, c)
+		}
+	}
+}
+
 // A complete configuration of Alertmanager finds its templates where the operator
 // mounts the Secret, which is not the directory of the configuration.
 func TestChartHoldsAlertmanagerConfig(t *testing.T) {

@@ -34,7 +34,7 @@ route:
   # other people's alerts and unknown severities, so that no alert is lost.
   receiver: slack
   # One notification covers all members with the same alert. Changes to a group
-  # are sent at most every five minutes.
+  # are sent at most every five minutes, unless its route has another interval.
   group_by: [alertname, cluster]
   group_wait: 30s
   group_interval: 5m
@@ -54,6 +54,9 @@ route:
       receiver: nobody
     - matchers: ['severity = "critical"']
       group_wait: 10s
+      # Alertmanager notices the end of a page only at this interval. If it misses the gap
+      # between two outages, the second joins an incident that is already acknowledged.
+      group_interval: 1m
       repeat_interval: 1h
       routes:
         # Each exporter has an incident of its own.

@@ -4,7 +4,7 @@ route:
   receiver: console
   group_by: [alertname, cluster]
   group_wait: 10s
-  group_interval: 5m
+  group_interval: 1m
   repeat_interval: 4h
   routes:
     # These only repeat other alerts, to mute their consequences.

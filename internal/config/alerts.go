@@ -13,6 +13,9 @@ type Alerts struct {
 	RepeatInterval time.Duration `key:"repeat_interval"`            // 0 for the default of each severity
 	WatchdogFile   string        `key:"watchdog_url_file,absolute"` // file with the URL of the dead man's switch; "" for none
 
+	// DedupIsDefault is true if the user has not set DedupWindow, which then does not apply to pages.
+	DedupIsDefault bool
+
 	Email     Email     `key:"email"`
 	Slack     Slack     `key:"slack"`
 	PagerDuty PagerDuty `key:"pagerduty"`
@@ -84,6 +87,7 @@ var defaultRoutes = map[string][]string{
 func (f *File) Alerts() Alerts {
 	d := f.c.doc
 	a := decode[Alerts](d, "alerts")
+	a.DedupIsDefault = !d.given("alerts.dedup_window")
 	a.Console.TokenFile = d.absolute("alertmanager.webhook_token_file")
 	a.Routes = map[string][]string{}
 	for _, severity := range Severities {

@@ -10,7 +10,11 @@ var alertKeys = []key{
 	{path: "alertmanager.urls", kind: kindList, check: each(webURL), atStart: true, doc: "URL of the Alertmanager, or of each instance if it is replicated. The API reads alerts and silences from it. If not set, the API only shows the alerts that Alertmanager sends to the webhook."},
 	{path: "alertmanager.webhook_token_file", kind: kindFile, atStart: true, doc: "File with the bearer token that Alertmanager must send to `/api/v1/alerts/webhook`. It is read for each request. Without a token, and without authentication on the listener, alerts are accepted from this host only."},
 	{path: "alerts", kind: kindSection, doc: "Notification channels. Alertmanager sends the notifications; `etcd-monitor render alertmanager` generates its configuration from this section. Secrets are written to separate files, see `docs/alerting.md`."},
-	{path: "alerts.dedup_window", kind: kindDuration, def: "5m", check: durationWithin(time.Second, day), doc: "Minimum time between two notifications about the same group of alerts."},
+	{
+		path: "alerts.dedup_window", kind: kindDuration, def: "5m", check: durationWithin(time.Second, day),
+		doc: "Minimum time between two notifications about the same group of alerts. " +
+			"Unless it is set, critical alerts use `1m`, so that a second outage opens a new incident.",
+	},
 	{path: "alerts.repeat_interval", kind: kindDuration, derived: "1h, 12h and 24h by severity", check: durationWithin(time.Minute, 30*day), doc: "How often a notification is repeated while the alert keeps firing."},
 	{path: "alerts.watchdog_url_file", kind: kindText, doc: "File with the URL of a dead man's switch: an external service that Alertmanager calls every five minutes, and that raises an alarm when the calls stop. If not set, the channel `alerts.webhook` receives these calls, if it is enabled. Path on the Alertmanager host. Requires Alertmanager 0.26."},
 	{path: "alerts.email", kind: kindSection, needs: decided("enabled", on("enabled")), doc: "Email notifications."},

@@ -118,7 +118,7 @@ func (s *system) configure() error {
 			"etcd-monitor:8080", s.o.exporterAddr, "etcd-monitor:9093", s.o.alertAddr, "pushgateway:9091", s.o.pushAddr,
 			"/etc/prometheus/rules/", "./",
 			"interval: 15s", "interval: 5s", "scrape_timeout: 10s", "scrape_timeout: 5s", "refresh_interval: 30s", "refresh_interval: 5s",
-			"group_interval: 5m", "group_interval: 10s", "group_wait: 10s", "group_wait: 1s",
+			"group_interval: 1m", "group_interval: 10s", "group_wait: 10s", "group_wait: 1s",
 		).Replace(string(original))
 		if s.o.fast && strings.HasSuffix(file, ".rules.yml") {
 			text = faster(text)

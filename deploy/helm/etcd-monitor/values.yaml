@@ -177,7 +177,7 @@ alertmanager:
   #   critical: {pagerdutyConfigs: [{routingKey: {name: pagerduty, key: key}}]}
   #   warning: {slackConfigs: [{channel: "#etcd", apiURL: {name: slack, key: url}}]}
   # "watchdog" is for the dead man's switch. Severities without a receiver are not
-  # delivered.
+  # delivered. The routes follow config.alerts.dedup_window.
   receivers: {}
   # Further labels of the AlertmanagerConfig, by which your Alertmanager selects it.
   # By default, helm install takes them from the Alertmanager objects in the cluster.

@@ -186,6 +186,9 @@ func (r *renderer) routes() {
 		if r.alerts.RepeatInterval > 0 {
 			yamlnode.Drop(route, "repeat_interval")
 		}
+		if severity == "critical" && !r.alerts.DedupIsDefault {
+			yamlnode.Drop(route, "group_interval")
+		}
 		if severity == "info" {
 			yamlnode.Set(route, "group_interval", duration(max(30*time.Minute, r.alerts.DedupWindow)))
 		}

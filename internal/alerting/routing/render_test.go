@@ -1,6 +1,7 @@
 package routing_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -44,7 +45,7 @@ func decode(t *testing.T, text []byte) map[string]any {
 // file.
 func everything() config.Alerts {
 	return config.Alerts{
-		DedupWindow: 5 * time.Minute, WatchdogFile: "/etc/alertmanager/secrets/watchdog_url",
+		DedupWindow: 5 * time.Minute, DedupIsDefault: true, WatchdogFile: "/etc/alertmanager/secrets/watchdog_url",
 		Email: config.Email{
 			Enabled: true, Server: "smtp.example.com", Port: 587, From: "etcd-monitor@example.com", To: []string{"ops@example.com"},
 			Username: "etcd-monitor@example.com", PasswordFile: "/etc/alertmanager/secrets/smtp_password", RequireTLS: true,
@@ -74,6 +75,48 @@ func TestAlertmanagerIsTheDefault(t *testing.T) {
 	if len(got.Secrets) > 0 {
 		t.Errorf("%d secrets to write", len(got.Secrets))
 	}
+}
+
+func TestGroupIntervals(t *testing.T) {
+	for name, c := range map[string]struct{ config, critical, warning string }{
+		"unset":              {config: "{}", critical: "1m", warning: "5m"},
+		"the example":        {config: read(t, "../../../config.example.yaml"), critical: "1m", warning: "5m"},
+		"set to the default": {config: "alerts: {dedup_window: 5m}", critical: "5m", warning: "5m"},
+		"shorter":            {config: "alerts: {dedup_window: 20s}", critical: "20s", warning: "20s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := groupIntervals(t, c.config)
+			if got[`[severity = "critical"]`] != c.critical || got[`[severity = "warning"]`] != c.warning {
+				t.Errorf("%v, want %s for pages and %s for warnings", got, c.critical, c.warning)
+			}
+		})
+	}
+}
+
+// groupIntervals renders a configuration, and returns the intervals of the routes below the top, by their matchers.
+func groupIntervals(t *testing.T, text string) map[string]any {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "etcd-monitor.yml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, _, err := config.Load(path, config.Overrides{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	delivery, err := routing.Render(bundled, file.Alerts(), routing.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	top := decode(t, delivery.Config)["route"].(map[string]any)
+	intervals := map[string]any{}
+	for _, child := range top["routes"].([]any) {
+		route := child.(map[string]any)
+		intervals[fmt.Sprint(route["matchers"])] = cmp.Or(route["group_interval"], top["group_interval"])
+	}
+	return intervals
 }
 
 // renderings are configurations, with the receivers of each severity.

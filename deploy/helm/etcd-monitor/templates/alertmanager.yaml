@@ -3,6 +3,12 @@
 {{- if and .Values.alertmanager.receivers .Values.alertmanager.config }}
 {{- fail "\n\nSet either alertmanager.receivers or alertmanager.config, not both.\n" }}
 {{- end }}
+{{- $window := get (.Values.config.alerts | default dict) "dedup_window" | default "" }}
+{{- if not (regexMatch "^([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?$" $window) }}
+{{- /* The exporter accepts durations such as 1.5m, and Alertmanager does not. Helm parses them only in dates. */}}
+{{- $seconds := toDate "2006Z07" "1970Z" | dateModify $window | unixEpoch | atoi }}
+{{- $window = printf "%ds" ($seconds | default 300) }}
+{{- end }}
 {{- with .Values.alertmanager.receivers }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
@@ -23,7 +29,7 @@ spec:
       {{- end }}
     groupBy: {{ include "etcd-monitor.identity" (list $ $shipped.route.group_by) }}
     groupWait: 30s
-    groupInterval: 5m
+    groupInterval: {{ $window | default "5m" }}
     repeatInterval: 4h
     routes:
       {{- if .watchdog }}
@@ -39,6 +45,7 @@ spec:
         receiver: {{ $severity }}
         {{- if eq $severity "critical" }}
         groupWait: 10s
+        groupInterval: {{ $window | default "1m" }}
         {{- end }}
         repeatInterval: {{ $repeat }}
         {{- $waits := and $.Values.prometheusOperator.nativeRules (ne $severity "critical") }}
