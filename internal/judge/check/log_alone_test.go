@@ -12,27 +12,43 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-var destructive = regexp.MustCompile(
-	`\b(rm|mv|del|delete|reset|restore|force-new-cluster|remove-member|member (add|remove|replace)|repair (quorum|corrupt))\b`)
+var (
+	destructive = regexp.MustCompile(`\b(rm|mv|del|delete|reset|restore|force-new-cluster|remove-member)\b`)
+	// A command of a client counts as destructive unless it is known to only read.
+	client    = regexp.MustCompile(`(^|\s)(etcdctl|etcdutl|ctl) `)
+	onlyReads = regexp.MustCompile(` (endpoint \w+|(member|alarm|lease|user|role) list|get|census|auth status|version|defrag --dry-run)\b`)
+)
+
+func destroys(command string) bool {
+	return destructive.MatchString(command) || (client.MatchString(command) && !onlyReads.MatchString(command))
+}
 
 // TestALogAloneDestroysNothing goes through all steps that explain can print, on each platform.
 func TestALogAloneDestroysNothing(t *testing.T) {
+	harmless := map[string]bool{} // Most commands recur, and matching them is slow.
 	for _, c := range check.All() {
 		if !slices.Contains(c.Needs, check.Log) {
 			continue
 		}
 
-		for _, s := range situationsOfLogs(c.ID) {
-			plan := check.Plan(check.Advise(s.Logs.Findings, s))
-			for _, step := range plan {
-				if slices.ContainsFunc(step.Commands, destructive.MatchString) {
-					t.Fatalf("%s on %q: %s", c.ID, s.Config.Site.Name, step)
+		t.Run(string(c.ID), func(t *testing.T) {
+			for _, s := range situationsOfLogs(c.ID) {
+				plan := check.Plan(check.Advise(s.Logs.Findings, s))
+				for _, step := range plan {
+					for _, command := range step.Commands {
+						if !harmless[command] && destroys(command) {
+							t.Fatalf("on %q: %s", s.Config.Site.Name, step)
+						}
+						harmless[command] = true
+					}
+				}
+
+				needsRepair := c.ID.Has(check.LosesData) || c.ID == check.AlarmActive
+				if needsRepair && !strings.Contains(fmt.Sprint(plan), "etcd-monitor diagnose") {
+					t.Fatalf("on %q, it does not lead to diagnose: %s", s.Config.Site.Name, plan)
 				}
 			}
-			if c.ID.Has(check.LosesData) && !strings.Contains(fmt.Sprint(plan), "etcd-monitor diagnose") {
-				t.Fatalf("%s on %q does not lead to diagnose: %s", c.ID, s.Config.Site.Name, plan)
-			}
-		}
+		})
 	}
 }
 

@@ -19,6 +19,8 @@ func endAlarm(s *Situation, f Finding) []display.Step {
 		return freeSpace(s, f)
 	case f.over():
 		return nil
+	case s.LogAlone:
+		return diagnoseFirst("Do not disarm the alarm yet.")
 	}
 	return do("This version of etcd-monitor does not know the alarm. Look it up in the documentation of your etcd before you disarm it:",
 		"etcdctl alarm list")
@@ -32,6 +34,8 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 	switch {
 	case s.alarm(cluster.Corrupt):
 		return findTheMinority(s, f) // etcd rejects a compaction.
+	case s.LogAlone:
+		return diagnoseFirst("Do not compact or delete anything yet.")
 	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
 		return []display.Step{{Text: "Only learners answer, which reject the commands that free space. " +
 			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
