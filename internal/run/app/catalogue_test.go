@@ -46,7 +46,7 @@ func TestSoakCatalogue(t *testing.T) {
 
 	for _, release := range releases {
 		for _, f := range catalogue {
-			if release >= f.since {
+			if !etcdtest.Older(release, f.since) {
 				t.Run(release+"/"+f.name, func(t *testing.T) { f.run(newTrial(t, binary, release, f)) })
 			}
 		}

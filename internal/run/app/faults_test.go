@@ -83,7 +83,7 @@ var (
 // renamedIn36 returns the flags of a release, for a feature that was experimental before 3.6.
 func renamedIn36(before, since string) func(string) []string {
 	return func(release string) []string {
-		if release < "3.6" {
+		if etcdtest.Older(release, "3.6") {
 			return strings.Fields(before)
 		}
 		return strings.Fields(since)
@@ -369,7 +369,7 @@ func blackholeAndCrashes(r *trial) {
 func frozenLeader(r *trial) {
 	m := r.leader()
 	r.ok(m.Freeze())
-	r.failsBecause("the leader is frozen", []string{"process hangs", "stalled"}, []string{"member_down", "stall", "slow"})
+	r.failsBecause("the leader is frozen", []string{"does not answer", "stalled"}, []string{"member_down", "stall", "slow"})
 
 	r.ok(m.Thaw())
 	r.works("after it has thawed")

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"go/version"
 	"os"
 	"strings"
 	"testing"
@@ -26,4 +27,9 @@ func Binary(t testing.TB, release string) string {
 		t.Skipf("*** NOT TESTED: there is no etcd %s here ***", release)
 	}
 	return path
+}
+
+// Older reports whether a release, such as 3.5, precedes another. No release precedes "".
+func Older(release, other string) bool {
+	return version.Compare("go"+release, "go"+other) < 0 // Go numbers its releases in the same way.
 }
