@@ -77,7 +77,7 @@ type Member struct {
 	Flaws []Flaw
 	// Wanted says that it should run: its unit is enabled or has failed, or its manifest is in place.
 	Wanted bool
-	// State is what systemd says about its unit; "" if that is unknown.
+	// State is what systemd says about its unit, or how often its container was restarted; "" if that is unknown.
 	State string
 	// Active says that its unit runs, even if we see no process of etcd.
 	Active bool

@@ -91,36 +91,72 @@ func dockerContainers() string {
 	return cmp.Or(daemon.Root, "/var/lib/docker") + "/containers"
 }
 
+// dockerContainer is what we need of Docker's config.v2.json.
+type dockerContainer struct {
+	Name, Path   string
+	Args         []string
+	RestartCount int
+	Config       struct{ Image string }
+	State        struct {
+		Running, Restarting, OOMKilled bool
+		ExitCode                       int
+		FinishedAt                     time.Time
+	}
+}
+
+// Docker reports the end by a signal as an exit code, as shells do.
+const (
+	signalBase = 128
+	lastSignal = 64
+)
+
+// failed leaves out the signals with which people stop a container: HUP, INT, QUIT, KILL and TERM.
+func (c *dockerContainer) failed() bool {
+	stopped := slices.Contains([]int{1, 2, 3, 9, 15}, c.signal())
+	crashed := c.signal() != 0 && !stopped
+	exited := c.State.ExitCode > 0 && c.State.ExitCode < signalBase
+	return c.State.OOMKilled || crashed || exited
+}
+
+// signal returns the one that has ended the container; 0 if none has.
+func (c *dockerContainer) signal() int {
+	if signal := c.State.ExitCode - signalBase; signal > 0 && signal <= lastSignal {
+		return signal
+	}
+	return 0
+}
+
+// lastEnd follows the name of the container in a sentence.
+func (c *dockerContainer) lastEnd() string {
+	text := fmt.Sprintf("has ended in Docker with exit code %d", c.State.ExitCode)
+	if c.State.Restarting {
+		text = fmt.Sprintf("keeps restarting in Docker, and has last ended with exit code %d", c.State.ExitCode)
+	}
+
+	if c.signal() != 0 {
+		text += fmt.Sprintf(" (signal %d)", c.signal())
+	}
+	if c.State.OOMKilled {
+		text += ", for lack of memory"
+	}
+	if c.RestartCount > 0 {
+		text += ", after " + display.Count(c.RestartCount, "restart")
+	}
+	return text
+}
+
 func endedInDocker(add addContainer) {
 	for _, file := range glob(dockerContainers() + "/*/config.v2.json") {
-		var c struct {
-			Name, Path string
-			Args       []string
-			Config     struct{ Image string }
-			State      struct {
-				Running, Restarting, OOMKilled bool
-				ExitCode                       int
-				FinishedAt                     time.Time
-			}
-		}
+		var c dockerContainer
 		if !readJSON(file, &c) || (!etcdProgram.MatchString(path.Base(c.Path)) && !isImageOfEtcd(c.Config.Image)) {
 			continue
 		}
 
-		state := fmt.Sprintf("keeps restarting in Docker, and has last ended with exit code %d", c.State.ExitCode)
-		if !c.State.Restarting {
-			state = fmt.Sprintf("has ended in Docker with exit code %d", c.State.ExitCode)
-		}
-		if c.State.OOMKilled {
-			state += ", for lack of memory"
-		}
-
-		// docker stop ends a container with 0, or with 128 and the number of its signal.
-		failed := c.State.OOMKilled || (c.State.ExitCode > 0 && c.State.ExitCode < 128)
-		if c.State.Restarting || (!c.State.Running && failed && time.Since(c.State.FinishedAt) < justEnded) {
+		justFailed := !c.State.Running && c.failed() && time.Since(c.State.FinishedAt) < justEnded
+		if c.State.Restarting || justFailed {
 			dir, name := filepath.Dir(file), strings.TrimPrefix(c.Name, "/")
 			add(filepath.Base(dir), startsMember(c.Path, c.Args), host.Container{
-				Name: name, State: state, Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
+				Name: name, State: c.lastEnd(), Log: host.Log{Files: glob(dir + "/*-json.log")}, ShowLog: "docker logs --tail=50 " + display.ShellQuote(name),
 			})
 		}
 	}
@@ -148,15 +184,11 @@ func endedInPodman(add addContainer) {
 	}
 }
 
-// endedInPods goes by the logs of the kubelet, which are named after the number of restarts.
+// endedInPods goes by the logs of the kubelet.
 func endedInPods(add addContainer) {
 	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
 		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
-		restarts := 0
-		for _, file := range glob(dir + "/*.log") {
-			restarts = max(restarts, number(strings.TrimSuffix(filepath.Base(file), ".log")))
-		}
-
+		restarts := podRestarts(dir)
 		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && justWritten(log) {
 			add(pod[2], false, host.Container{
 				Name: pod[1], State: "of the namespace " + cluster.SafeLabel(pod[0]) + " does not run, after " + display.Count(restarts, "restart"),
@@ -164,6 +196,22 @@ func endedInPods(add addContainer) {
 			})
 		}
 	}
+}
+
+// podRestarts reads the names of the logs of a container, which the kubelet numbers by its restarts.
+func podRestarts(dir string) (restarts int) {
+	for _, file := range glob(dir + "/*.log") {
+		restarts = max(restarts, number(strings.TrimSuffix(filepath.Base(file), ".log")))
+	}
+	return restarts
+}
+
+// restartedBy returns the state of a member whose container was restarted; "" if it never was.
+func restartedBy(runtime string, restarts int) string {
+	if restarts == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Restarts of its container by %s: %d", runtime, restarts)
 }
 
 // isImageOfEtcd recognises names such as quay.io/coreos/etcd:v3.6.4.

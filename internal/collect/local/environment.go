@@ -151,7 +151,7 @@ func managerEnvironment(ctx context.Context) *environment {
 		return e
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
 	defer cancel()
 	out, err := system(ctx, maxFile, "systemctl", "show-environment")
 	e.open = err != nil

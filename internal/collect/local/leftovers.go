@@ -59,7 +59,7 @@ func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r
 		return r
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
 	defer cancel()
 	out, err := system(ctx, maxFile, "systemctl", "show", "--property=Environment,ExecStart", "--", unit+".service")
 

@@ -31,8 +31,6 @@ var (
 	Recent = Amount{lines: 100_000, bytes: 64 << 20}
 )
 
-const programLimit = 10 * time.Second
-
 // findLog adds the files to which etcd itself logs, or to which its process has been redirected.
 func (c *candidate) findLog(mayRead func(file string) bool) {
 	for _, name := range logFilesOf(c.InUse()) {
@@ -50,10 +48,19 @@ func (c *candidate) findLog(mayRead func(file string) bool) {
 
 var dockerID = regexp.MustCompile(`docker[-/]([0-9a-f]{64})`)
 
-// findContainerLog finds the log that Docker keeps. Users can name their control groups, so only root's count.
-func (c *candidate) findContainerLog() {
-	if id := dockerID.FindStringSubmatch(c.process.text("cgroup")); id != nil && !c.Foreign {
-		c.Log.Files = glob(dockerContainers() + "/" + id[1] + "/*-json.log")
+// findInDocker finds the log and the restarts that Docker keeps. Users can name their control groups, so only root's count.
+func (c *candidate) findInDocker() {
+	id := dockerID.FindStringSubmatch(c.process.text("cgroup"))
+	if id == nil || c.Foreign {
+		return
+	}
+
+	dir := dockerContainers() + "/" + id[1]
+	c.Log.Files = glob(dir + "/*-json.log")
+
+	var container dockerContainer
+	if readJSON(dir+"/config.v2.json", &container) {
+		c.State = restartedBy("Docker", container.RestartCount)
 	}
 }
 
@@ -116,7 +123,7 @@ func tail(file string, limit int64) ([]byte, error) {
 // system runs a program of systemd from the directories of the system, whatever PATH says, and returns the end
 // of its output. Without the program, there is none.
 func system(ctx context.Context, limit int64, program string, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, programLimit)
+	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 
 	for _, dir := range []string{"/usr/bin/", "/bin/", "/run/current-system/sw/bin/"} {
@@ -163,7 +170,7 @@ func unitState(ctx context.Context, name string) state {
 		return state{}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, systemdLimit)
 	defer cancel()
 	out, err := system(ctx, maxFile, "systemctl", "show", "--property=ActiveState,Result,ExecMainStatus,NRestarts,NeedDaemonReload", "--", name+".service")
 	if err != nil {

@@ -23,8 +23,11 @@ import (
 )
 
 const (
-	// lookLimit bounds each stage of a look. It is only reached on a file system that does not answer.
-	lookLimit = 3 * time.Second
+	// lookLimit bounds each stage of a look. It is meant for a file system that does not answer. A stage computes
+	// for only some hundredths of a second, but on an overloaded host it waits many seconds for a processor.
+	lookLimit = 20 * time.Second
+	// systemdLimit bounds each question to systemd. It is shorter, because the look goes on without the answer.
+	systemdLimit = 3 * time.Second
 	// maxStrangers bounds the work that other users can cause by starting processes.
 	maxStrangers = 8
 	// clockSlack covers the ticks in which the kernel counts the start of a process.
@@ -159,14 +162,16 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 			return &c.Member, nil
 		}
 
-		c.findContainerLog()
+		c.findInDocker()
 		return &c.Member, asUser(c.process.user, c.process.path("root"), c.process.path("cwd"), look)
 	})
 	if err != nil {
 		return &plain, err
 	}
 
-	member.State, member.Active, member.Wanted = state.text, state.active, member.Wanted || state.tried
+	member.State = cmp.Or(member.State, state.text)
+	member.Active = state.active
+	member.Wanted = member.Wanted || state.tried
 	return member, nil
 }
 
@@ -191,7 +196,7 @@ func within[T any](ctx context.Context, limit time.Duration, read func() (T, err
 	case r := <-done:
 		return r.value, r.err
 	case <-time.After(limit):
-		return none, fmt.Errorf("a file system has not answered for %s", limit)
+		return none, fmt.Errorf("reading files took longer than %s", limit)
 	case <-ctx.Done():
 		return none, context.Cause(ctx)
 	}

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -118,7 +119,7 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	m.readPodUser(c, spec, container)
 
 	namespace, name := cmp.Or(host.At(top, "metadata", "namespace").Value, "default"), host.At(top, "metadata", "name").Value
-	c.Log.Files = lastLogs(namespace, name, host.At(container, "name").Value)
+	c.findPodLog(namespace, name, host.At(container, "name").Value)
 	m.placePod(c, namespace)
 	return c, namespace + "/" + name
 }
@@ -232,21 +233,30 @@ func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
 	c.User = cluster.Known(user)
 }
 
-// lastLogs returns the log of the container that wrote last, as the CRI keeps it. A pod has a directory for
-// each version of its manifest, and a file for each restart.
-func lastLogs(namespace, pod, container string) []string {
+// findPodLog finds the log of the container that wrote last, as the CRI keeps it, and the number of restarts.
+// A pod has a directory for each version of its manifest, and a file for each restart.
+func (c *candidate) findPodLog(namespace, pod, container string) {
 	if strings.Contains(namespace+pod+container, "/") { // The kubelet rejects such a name, which could lead to any file.
-		return nil
+		return
 	}
 
-	var newest []string
-	var written int64
+	var started, written time.Time
 	for _, file := range glob("/var/log/pods/" + namespace + "_" + pod + "-*/" + container + "/*.log") {
-		if info, err := os.Stat(file); err == nil && info.Size() > 0 && info.ModTime().UnixNano() >= written {
-			newest, written = []string{file}, info.ModTime().UnixNano()
+		info, err := os.Stat(file)
+		if err != nil { // The kubelet has just removed it.
+			continue
+		}
+
+		// A container that a signal ends at once leaves an empty log, which still counts as a restart.
+		if !info.ModTime().Before(started) {
+			started = info.ModTime()
+			c.State = restartedBy("the kubelet", podRestarts(filepath.Dir(file)))
+		}
+		if info.Size() > 0 && !info.ModTime().Before(written) {
+			written = info.ModTime()
+			c.Log.Files = []string{file}
 		}
 	}
-	return newest
 }
 
 // findParkedManifest finds the member of kubeadm that somebody has stopped by moving its manifest away.
@@ -262,6 +272,7 @@ func (m *machine) findParkedManifest() {
 	for _, parked := range []string{platform.Parked + "/etcd.yaml", "/etc/kubernetes/etcd.yaml", "/tmp/etcd.yaml"} {
 		if c, _ := m.readManifest(parked); c != nil {
 			c.Site.Manifest, c.Log = manifest, host.Log{}
+			c.State = ""
 			c.Flaws = append(c.Flaws, host.Flaw{
 				Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
 				Mend: "If it should run, move that file to " + usualManifests + ".",

@@ -25,7 +25,8 @@ func doubts(here *host.Host, e *Evidence, state cluster.HealthState) (found []Fi
 func mayBeWhatAnswers(here *host.Host, m *host.Member, e *Evidence) bool {
 	in := inspect(here, m, e)
 	if len(here.Members) == 0 {
-		return in.runs() && m.AtUsualPort() || m.Settings.Partial && m.State == ""
+		knownToSystemd := m.Site.Unit != "" && m.State != ""
+		return in.runs() && m.AtUsualPort() || m.Settings.Partial && !knownToSystemd
 	}
 	return in.listed() && in.runs()
 }

@@ -188,3 +188,20 @@ func TestAContainerThatKeepsRestarting(t *testing.T) {
 		m.Run("rm -rf /var/lib/docker /var/lib/containers /var/log/pods")
 	}
 }
+
+// A program that is built for another processor ends with SIGILL before it logs anything.
+func TestAContainerThatLogsNothing(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, staticPod)
+	m.Write(podLogs+"/9.log", "")
+	m.Write(podLogs+"/10.log", "")
+	m.expect(diagnose, 4, "[member_stopped]", "by the kubelet: 10")
+
+	m.Run("rm -r /var/log/pods " + manifest)
+	const container = `{"Name":"/db-1","Path":"etcd","RestartCount":5,"State":{"ExitCode":%d,"FinishedAt":%q}}`
+	for code, want := range map[int]string{132: "exit code 132 (signal 4), after 5 restarts", 143: "!The container db-1"} {
+		m.Write("/var/lib/docker/containers/0f3a/config.v2.json", fmt.Sprintf(container, code, time.Now().Format(time.RFC3339)))
+		m.expect(diagnose, 4, want)
+	}
+}

@@ -1,0 +1,24 @@
+package local
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A host that is overloaded is where the look is needed most.
+func TestASlowLookIsAwaited(t *testing.T) {
+	for takes, awaited := range map[time.Duration]bool{15 * time.Second: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			done, err := within(t.Context(), lookLimit, func() (bool, error) {
+				time.Sleep(takes)
+				return true, nil
+			})
+			if done != awaited || (err == nil) != awaited {
+				t.Errorf("a look of %s: got %t, %v", takes, done, err)
+			}
+
+			time.Sleep(takes) // A read that was left behind must end before the test does.
+		})
+	}
+}
