@@ -5,7 +5,7 @@
 # 3.7 instead, and prints their directory.
 #
 # 3.5 and 3.6 are built from the versions that tools/etcd35 and tools/etcd36 pin.
-# 3.4 does not build with a current Go. It comes from Debian 12, or else from
+# 3.4 has no versions as a Go module. It comes from Debian 12, or else from
 # conda-forge, as on GitHub's runners. Without either, it is skipped with a
 # warning; in a GitHub workflow, that is an error.
 set -euo pipefail

@@ -22,7 +22,7 @@ var reasonHelp = map[Reason]struct{ short, sentence string }{
 	ReasonDNS:                   {"host name does not resolve", "The host name does not resolve."},
 	ReasonRefused:               {"connection refused", "The connection was refused: the host is up, but nothing listens on that port."},
 	ReasonUnreachable:           {"no route to the host, or the connection broke", "There is no route to the host, or the connection was reset or broke."},
-	ReasonTimeout:               {"no answer", "No answer arrived within the deadline. Typical causes: the host is gone, the process hangs, or the member is waiting for a leader."},
+	ReasonTimeout:               {"no answer", "No answer arrived within the deadline."},
 	ReasonTLSUnknownCA:          {"certificate signed by an unknown authority", "The server's certificate is signed by a CA that we do not trust."},
 	ReasonTLSNameMismatch:       {"certificate is for another host name", "The server's certificate does not have this host name or address among its subject alternative names."},
 	ReasonTLSExpired:            {"certificate expired", "The server's certificate or ours has expired, or is not valid yet."},

@@ -22,6 +22,8 @@ type Finding struct {
 	Text    string   `json:"text"`
 	Figures []string `json:"figures"`        // the measurements, errors or lines that show it
 	Link    string   `json:"link,omitempty"` // to what others have written about it
+	// Claim is what the text asserts about the member beyond the ID, such as CannotStart. Most findings have none.
+	Claim string `json:"claim,omitempty"`
 
 	// Since is when it began or, if that is not known, when it was first seen.
 	Since time.Time `json:"since,omitzero"`

@@ -75,6 +75,22 @@ func (h Health) Caution() string {
 	return h.Findings[i].Text
 }
 
+// Tolerance returns the number behind [Health.NextFailure]: how many more voting members can fail.
+// It is unknown unless there is exactly one quorum.
+func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
+	oneQuorum := cluster.IsTrue(v.HasQuorum) && !cluster.IsTrue(v.SplitBrain.Leaders)
+	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
+	if !oneQuorum || unsafeRestart || h.mayHaveMoreVotes() {
+		return cluster.Opt[int]{}
+	}
+	return v.FailureTolerance
+}
+
+// mayHaveMoreVotes reports whether a cluster that seems to have no member to spare may have one that does not answer us.
+func (h Health) mayHaveMoreVotes() bool {
+	return slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.runs })
+}
+
 // stateOf returns the state that follows from the worst of the chosen reasons.
 func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState {
 	worst := cluster.Info

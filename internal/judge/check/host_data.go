@@ -140,7 +140,7 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 		in.add(CorruptDatabase, stopsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
 	case stored.LogDamage != "":
 		in.add(CorruptWAL, stopsStart, nil, "in %s, %s", dir, stored.LogDamage)
-	case knownBinary && knownData && binary.Compare(data.Minor()) < 0:
+	case knownBinary && knownData && binary.Compare(data.Minor()) < 0 && !in.mayDowngrade(data):
 		in.add(EtcdOlderThanData, stopsStart, nil, "%s has data of a cluster of version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
 	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
@@ -148,4 +148,10 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 	case stored.Gap != "":
 		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)
 	}
+}
+
+// mayDowngrade reports whether an etcd 3.4 may have been told to accept data of that version.
+func (in *inspection) mayDowngrade(data cluster.Release) bool {
+	_, told := in.Settings.Lookup(acceptsNextVersion)
+	return (told || in.Settings.Partial) && data.Minor() == cluster.Release{3, 5}
 }

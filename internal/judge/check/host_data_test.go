@@ -10,7 +10,7 @@ import (
 var dataCases = hostCases{
 	check.DataDiskMissing: {
 		{name: "not mounted", given: notMounted, finds: critical, says: "mount /var/lib"},
-		{name: "a script may mount it", given: all(notMounted, prepared), finds: critical, says: "may be kept from starting"},
+		{name: "a script may mount it", given: all(notMounted, prepared), finds: critical, says: "may start with the wrong data"},
 		{name: "there is data without it", given: notMounted, finds: critical, says: "would hide the data"},
 		{name: "there is none", given: all(neverStarted, notMounted), finds: critical, says: "[While the member is stopped"},
 		{name: "mounted, and empty", given: neverStarted},
@@ -103,6 +103,9 @@ var dataCases = hostCases{
 			name: "an earlier minor release", given: release("3.5.21"), finds: critical,
 			says: "version 3.6, but etcd.service starts etcd 3.5.21",
 		},
+		{name: "3.4 after 3.5", given: all(release("3.4.45"), dataOf35), finds: critical},
+		{name: "3.4 is told to accept that", given: all(release("3.4.45"), dataOf35, flags("--next-cluster-version-compatible"))},
+		{name: "but no more than that", given: all(release("3.4.45"), flags("--next-cluster-version-compatible")), finds: critical},
 		{name: "the first of the same", given: release("3.6.0")},
 		{name: "a later one", given: release("3.10.0")},
 		{name: "an unknown one", given: release("")},
@@ -110,6 +113,7 @@ var dataCases = hostCases{
 }
 
 var (
+	dataOf35        = stored(func(d *host.Stored) { d.Version = "3.5.0" })
 	damagedDatabase = stored(func(d *host.Stored) { d.DatabaseDamage = "it is cut off" })
 	damagedLog      = stored(func(d *host.Stored) { d.LogDamage = "a checksum is wrong" })
 	gap             = stored(func(d *host.Stored) { d.Gap = "entries are missing" })

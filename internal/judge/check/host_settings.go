@@ -107,9 +107,18 @@ func (in *inspection) knows(flag string) bool {
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
 }
 
+const acceptsNextVersion = "next-cluster-version-compatible"
+
+// onlyIn34 are the flags of etcd 3.4.45 that neither 3.5 nor the help of our 3.4 has. Their values are not checked.
+var onlyIn34 = []string{"log-output", acceptsNextVersion}
+
 // lacks reports whether the member certainly does not have a flag. Our 3.4 is an early one, and later releases
 // got flags of 3.5.
 func (in *inspection) lacks(flag string) bool {
+	if slices.Contains(onlyIn34, flag) {
+		return in.newerThan("3.4")
+	}
+
 	newer := in.Version != "" && in.minor() == ""
 	return !in.knows(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
 }

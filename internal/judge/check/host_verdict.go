@@ -201,10 +201,12 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	}
 
 	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
-	f.Text = fmt.Sprintf("Member %s runs, but does not answer us in time. It may be waiting for a quorum of its %d voting members "+
-		"or for their data, or it is overloaded or hangs.", in.label(), size)
+	f.Text = fmt.Sprintf("Member %s runs, but does not answer us in time. It is one of %d voting members.", in.label(), size)
+	if started := in.Process.Started; !started.IsZero() {
+		f.Figures = []string{fmt.Sprintf("Its process %d started %s ago", in.Process.PID, display.Duration(in.now.Sub(started)))}
+	}
 	if in.State != "" {
-		f.Figures = []string{in.State}
+		f.Figures = append(f.Figures, in.State)
 	}
 	return []Finding{f}
 }
@@ -283,30 +285,33 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 			f.Detail = notListening
 		}
 
-		verb := ":"
 		switch does := flaw.effect; {
 		case flaw.id == DataOnWrongDisk: // It is often meant, for tests.
 			f.Severity = cluster.Info
 		case stopped && does == stopsNothing, does == mayStop && !stopped:
 		case stopped && does == mayStop:
-			f.Severity, verb = cluster.Critical, " may be kept from starting:"
+			f.Severity, f.Claim = cluster.Critical, MayNotStart
 		case stopped:
 			if does == stopsStart || flaw.id.Has(Stops) {
-				f.Severity, verb = cluster.Critical, " cannot start:"
+				f.Severity, f.Claim = cluster.Critical, CannotStart
 			}
 		case does == stopsClient && !answers && e.unheard() && (!silent || flaw.id == DataDirLocked):
-			f.Severity, verb = cluster.Critical, " cannot serve its clients:"
+			f.Severity, f.Claim = cluster.Critical, CannotServeClients
 		case does == stopsPeers && (cutOff || in.waits(e, size)):
-			f.Severity, verb = cluster.Critical, " cannot talk to its peers:"
+			f.Severity, f.Claim = cluster.Critical, CannotReachPeers
 		case does == stopsStart, flaw.id.Has(Stops):
-			verb, f.harms = " will not start the next time:", true
+			f.Claim, f.harms = WillNotRestart, true
 		case does == stopsClient:
-			verb, f.harms = " may fail the next connection of a client:", true
+			f.Claim, f.harms = MayFailClients, true
 		case (does == stopsPeers || does == stopsPeersAtRestart) && size > 1 && flaw.id != PeersThroughProxy:
-			verb, f.harms = " may lose its peers at the next restart or reconnect:", true
+			f.Claim, f.harms = MayLosePeers, true
 		}
 
-		f.Text += verb + " " + flaw.clause + "."
+		if flaw.id == DataDiskMissing { // etcd starts with whatever is below the mount point.
+			f.Claim = MayUseWrongData
+		}
+
+		f.Text += claimWords[f.Claim] + ": " + flaw.clause + "."
 		if f.Severity == cluster.Critical && flaw.effect != mayStop {
 			certain = append(certain, f)
 		} else {

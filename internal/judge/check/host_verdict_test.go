@@ -61,7 +61,11 @@ var verdictCases = hostCases{
 			name: "one of three", given: all(running, silent(timeout)), finds: critical,
 			says: "repair quorum --data-dir=/var/lib/etcd",
 		},
-		{name: "it may only be busy", given: all(running, silent(timeout)), finds: critical, says: "overloaded or hangs.[] [See whether it is busy"},
+		{name: "it may only be busy", given: all(running, silent(timeout)), finds: critical, says: "[See whether it is busy"},
+		{
+			name: "its evidence", finds: critical, says: "3 voting members.[Its process 100 started",
+			given: all(running, silent(timeout), func(s *scene) { s.Process.Started = Now.AddDate(0, 0, -1) }),
+		},
 		{name: "it has no peers", given: all(flags("--initial-cluster=m1="+peerURL), running, silent(timeout))},
 		{name: "its port is closed", given: all(running, silent(cluster.ReasonRefused))},
 		{name: "others answer", given: all(running, answers(Fails(timeout), Well, Well))},

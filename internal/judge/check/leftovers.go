@@ -183,7 +183,7 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 // NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure, or
 // members that we do not reach may still vote.
 func (h Health) NextFailure(v *cluster.Verdict) string {
-	if slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.runs }) {
+	if h.mayHaveMoreVotes() {
 		return "One more failure may cost the quorum."
 	}
 

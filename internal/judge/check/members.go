@@ -135,22 +135,23 @@ func addDown(s *search, m *cluster.Member) {
 	refused, peerPortOpen := allFailWith(failed, cluster.ReasonRefused), s.peerPortOpen(m)
 	leads := s.Verdict.Leader.Leader == m.ID
 
-	why := ""
+	var claim, seen string
 	switch {
 	case leads:
-		why = " The others follow it as their leader, so it runs, but we do not reach its client port."
+		claim = StillLeads
 	case refused && peerPortOpen:
-		why = " Nothing listens at its client URL, although its peer port is open."
+		seen = " Nothing listens at its client URL, although its peer port is open."
 	case refused:
-		why = " Nothing listens at its address."
+		claim = NothingListens
 	case peerPortOpen:
-		why = " Its peer port is open, so its process hangs, is overloaded or still starting, or is cut off from its clients."
+		seen = " Its peer port accepts connections."
 	case allFailWith(failed, cluster.ReasonTimeout):
-		why = " Its process hangs or is overloaded, or its host or the network is down."
+		seen = " Its process hangs or is overloaded, or its host or the network is down."
 	}
 
-	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, why)
-	f.notRunning = refused && !peerPortOpen && !leads
+	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, claimWords[claim]+seen)
+	f.Claim = claim
+	f.notRunning = claim == NothingListens
 	f.runs = peerPortOpen || leads
 	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
 		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))

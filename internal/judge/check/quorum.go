@@ -194,15 +194,20 @@ var whyQuorumUnknown = map[cluster.Unknown]string{
 // one works as well with an outdated address in our configuration.
 func findStrayEndpoints(s *search) {
 	stray := display.List(s.Verdict.StrayEndpoints())
-	switch voters, known := s.Verdict.Voters.Get(); {
-	case stray == "":
-	case known && voters < 3:
-		s.add(EndpointNotMember, cluster.Warning, "", "The cluster has only %s. Nothing answers at %s, and no member is missing: "+
-			"a member that should be there never joined, or was removed.", display.Count(voters, "voting member"), stray)
-	default:
-		s.add(StrayEndpoint, cluster.Info, "", "Nothing answers at %s, and no member is missing. "+
-			"Either the address is out of date, or a member that should be there never joined, or was removed.", stray)
+	if stray == "" {
+		return
 	}
+
+	var f *Finding
+	if voters, known := s.Verdict.Voters.Get(); known && voters < 3 {
+		f = s.add(EndpointNotMember, cluster.Warning, "", "The cluster has only %s. Nothing answers at %s, and no member is missing.",
+			display.Count(voters, "voting member"), stray)
+	} else {
+		f = s.add(StrayEndpoint, cluster.Info, "", "Nothing answers at %s, and no member is missing.", stray)
+	}
+
+	ofMember := func(f cluster.EndpointFailure) bool { return f.Member != "" }
+	f.Figures = failures(slices.DeleteFunc(slices.Clone(s.Verdict.Failed), ofMember))
 }
 
 // findTolerance checks how many more members the cluster can lose, if it has a quorum.
@@ -306,7 +311,10 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 
 	// Only a refused connection shows that a process has stopped.
 	what := "Start the missing members (" + display.List(down) + ") with their existing data."
-	if slices.ContainsFunc(down, func(label string) bool { return !allFailWith(s.failedAt(s.member(label)), cluster.ReasonRefused) }) {
+	mayRun := func(f Finding) bool {
+		return f.ID == MemberDown && slices.Contains(down, f.Member) && f.Claim != NothingListens
+	}
+	if slices.ContainsFunc(s.findings, mayRun) {
 		what = "Bring back the missing members (" + display.List(down) + "): check their hosts and the network, " +
 			"and start those that have stopped with their existing data."
 	}

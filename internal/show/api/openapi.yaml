@@ -1438,6 +1438,7 @@ components:
           description: The measurements or errors that show it.
           items: {type: string}
         link: {type: string, description: To what others have written about it.}
+        claim: {type: string, description: "What the text asserts about the member beyond the ID, such as nothing_listens. Usually absent."}
         since: {type: string, format: date-time, description: When it was first seen.}
         ended: {type: string, format: date-time, description: When it was last seen. Absent while it lasts.}
         explained_by: {type: string, description: The ID of an earlier finding in the list that can cause this one. Absent for a deepest cause.}

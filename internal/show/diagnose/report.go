@@ -40,6 +40,7 @@ type Report struct {
 	Summary     string              `json:"summary"`
 	Caution     string              `json:"caution,omitempty"` // what the health does not show
 	NextFailure string              `json:"next_failure"`      // what one more failure would mean
+	Tolerance   *int                `json:"failure_tolerance"` // the number behind that sentence
 	Findings    []check.Finding     `json:"findings"`          // the deepest cause of the worst fault first
 	Reasons     []Reason            `json:"reasons"`           // worst first
 	Causes      []Cause             `json:"probable_causes"`   // the most probable first
@@ -108,6 +109,7 @@ func New(in Input) Report {
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
 	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)
+	r.Tolerance = check.Tolerance(health, &v.Verdict).Ptr()
 
 	quoted := in.Logs.WithRepeated(check.WithLastWords(health.Findings, in.Logs))
 	r.Findings = check.Advise(quoted, check.Situation{

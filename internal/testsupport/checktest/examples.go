@@ -46,7 +46,7 @@ var Examples = []Example{
 	{check.MemberUnstarted, Of(Well, Well, Well, Unstarted), "Member 4 was added and has never started, or has failed before it joined."},
 	{check.MemberUnstarted, Of(Well, Unstarted).PeerPorts("", ""), "Member 2 was added and has not finished joining."},
 	{check.MemberDown, Of(Well, Well, Killed), "Member m3 does not answer. Nothing listens at its address."},
-	{check.MemberDown, Of(Well, Well, Fails(cluster.ReasonTimeout)).PeerPorts("", "", ""), "Its peer port is open, so its process hangs"},
+	{check.MemberDown, Of(Well, Well, Fails(cluster.ReasonTimeout)).PeerPorts("", "", ""), "does not answer. Its peer port accepts connections."},
 	{check.PartitionSuspected, Of(Well, Well, Leaderless), "Member m3 answers, but appears to be cut off from its peers."},
 	{check.MemberUnknown, Of(Well, Well, Unasked), "It is not known whether member m3 is up"},
 	{check.MemberUnconfirmed, Of(Well, Well, Waits(5*time.Second)), "Member m3 answers, but cannot serve linearizable reads."},

@@ -9,22 +9,22 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestSpoilOneThing tries each spoil on one of the layouts and versions, in turn.
+// TestSpoilOneThing tries each spoil on one of the layouts and of the versions that we pin, in turn.
 func TestSpoilOneThing(t *testing.T) {
 	suite.Integration(t)
-	spoilOneThing(t, func(spoil, combination int) bool { return spoil%9 == combination })
+	spoilOneThing(t, host.Minors[1:], func(spoil, combination int) bool { return spoil%9 == combination })
 }
 
-// TestSoakSpoilOneThing tries each spoil on all of them.
+// TestSoakSpoilOneThing tries each spoil on all layouts and versions.
 func TestSoakSpoilOneThing(t *testing.T) {
 	suite.Soak(t, "starts etcd some thousand times")
-	spoilOneThing(t, func(int, int) bool { return true })
+	spoilOneThing(t, host.Minors, func(int, int) bool { return true })
 }
 
 // tally counts the members that failed, and those of which the first finding has named the cause.
@@ -34,16 +34,20 @@ type tally struct {
 }
 
 // spoilOneThing lets etcd judge: whether a spoiled member works is not written down anywhere.
-func spoilOneThing(t *testing.T, chosen func(spoil, combination int) bool) {
+func spoilOneThing(t *testing.T, versions []string, chosen func(spoil, combination int) bool) {
 	monitor := buildtest.Program(t, buildtest.Exporter)
-	binaries := map[string]string{"3.5": etcdtest.Binary(t, "3.5"), "3.6": etcdtest.Binary(t, "3.6"), "3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
+	binaries := map[string]string{}
+	for _, version := range versions {
+		binaries[version] = binaryOf(t, version)
+	}
 
 	var n tally
 	t.Run("all", func(t *testing.T) {
 		for i, s := range spoils(t) {
-			for combination := range 9 {
+			for combination := range 3 * len(versions) {
 				// The layout changes with a period of its own, because spoils come in groups of three.
-				version, l := fmt.Sprint("3.", 5+combination%3), []layout{variables, staticPod, configFile}[(combination/3+i/9)%3]
+				l := []layout{variables, staticPod, configFile}[(combination/len(versions)+i/9)%3]
+				version := versions[combination%len(versions)]
 				if !chosen(i, combination) {
 					continue
 				}

@@ -67,6 +67,14 @@ func usualSettings(t *testing.T) (all []setting) {
 		setting{"initial-cluster-state", "new"}, setting{"log-level", "info"})
 }
 
+// binaryOf returns the etcd of a minor version. The newest is the one that this module requires.
+func binaryOf(t *testing.T, minor string) string {
+	if minor == "3.7" {
+		return buildtest.Program(t, "go.etcd.io/etcd/server/v3")
+	}
+	return etcdtest.Binary(t, minor)
+}
+
 // usual returns a machine with a member that is installed, and not started.
 func usual(t *testing.T, l layout) *member {
 	return install(t, l, "3.6", buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))
@@ -214,8 +222,9 @@ func (m *member) serves() bool {
 		log, _ := os.ReadFile(m.Path(map[bool]string{true: podLogs + "/0.log", false: Journal}[m.layout == staticPod]))
 		last := string(log[max(strings.LastIndex(string(log), "starting an etcd server"), 0):])
 		ready := strings.Contains(last, "ready to serve client requests")
+		locked := strings.Contains(last, "db file is flocked") || strings.Contains(last, "another etcd process is using")
 		switch {
-		case m.ended(), !ready && strings.Contains(last, "db file is flocked"):
+		case m.ended(), !ready && locked:
 			return false
 		case !ready && time.Since(began) < 15*time.Second: // After that, it may be logging elsewhere.
 			continue

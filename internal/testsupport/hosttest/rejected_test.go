@@ -10,8 +10,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -85,6 +83,7 @@ var doubtful = []string{
 	"listen-metrics-urls=http://:2381", "listen-metrics-urls=http://node-a:2381", "listen-metrics-urls=http://LOCALHOST:2381",
 	"listen-metrics-urls=http://127.0.0.1:http", "listen-metrics-urls=http://127.0.0.1:2381/metrics", "listen-client-http-urls=http://:2382",
 	"advertise-client-urls=http://127.0.0.1:2379/", "advertise-client-urls=http://127.0.0.1", "initial-cluster-token=1",
+	"log-output=stderr", "next-cluster-version-compatible=true",
 }
 
 // wrongStarts returns those that are doubtful, and one of every so many flags with a wrong value in each form.
@@ -128,13 +127,7 @@ func whatCannotStart(t *testing.T, starts []start) {
 	for _, minor := range host.Minors {
 		t.Run(minor, func(t *testing.T) {
 			t.Parallel()
-			var etcd string
-			if minor == "3.7" {
-				etcd = buildtest.Program(t, "go.etcd.io/etcd/server/v3")
-			} else {
-				etcd = etcdtest.Binary(t, minor)
-			}
-
+			etcd := binaryOf(t, minor)
 			m := New(t, etcd, etcd)
 			if slices.ContainsFunc(inEachForm("name=a"), m.rejects) {
 				t.Fatal("etcd does not start with any settings")

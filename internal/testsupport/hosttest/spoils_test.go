@@ -39,7 +39,7 @@ func spoils(t *testing.T) (all []spoil) {
 	for _, file := range []string{"ca.crt", "server.crt", "server.key", "peer.crt", "peer.key"} {
 		all = append(all, ofFile(pki+file)...)
 	}
-	return slices.Concat(all, ofCertificate("server"), ofCertificate("peer"), ofData(), added())
+	return slices.Concat(all, ofCertificate("server"), ofCertificate("peer"), ofData(), added(), ofStorage())
 }
 
 func ofSetting(s setting) []spoil {
@@ -105,6 +105,9 @@ func ofCertificate(name string) []spoil {
 	}
 }
 
+// remount begins a script by moving the data to a file system of its own.
+const remount = "mv " + dataDir + " /run/moved; mkdir " + dataDir + "; mount -t tmpfs none " + dataDir + "; cp -a /run/moved/. " + dataDir + "; "
+
 func ofData() (all []spoil) {
 	const db, log = dataDir + "/member/snap/db", dataDir + "/member/wal/*.wal"
 	names := []string{dataDir}
@@ -117,7 +120,6 @@ func ofData() (all []spoil) {
 	overwrite := func(file, blocks string) func(*member) {
 		return script("for f in " + file + "; do yes | dd of=$f conv=notrunc iflag=fullblock status=none " + blocks + "; done")
 	}
-	remount := "mv " + dataDir + " /run/moved; mkdir " + dataDir + "; mount -t tmpfs none " + dataDir + "; cp -a /run/moved/. " + dataDir + "; "
 	return append(all,
 		spoil{name: "directory of the certificates closed", names: []string{pki[:len(pki)-1]}, byCommands: true, do: script("chown root " + pki + "; chmod 700 " + pki)},
 		spoil{name: "data missing", names: names, byCommands: true, do: script("rm -r " + dataDir)},
@@ -137,6 +139,43 @@ func ofData() (all []spoil) {
 		spoil{name: "log empty", names: names, do: script("truncate -s 0 " + log)},
 		spoil{name: "log missing", names: names, do: script("rm " + log)},
 	)
+}
+
+// ofStorage needs a disk with limits, or data with a history.
+func ofStorage() []spoil {
+	names := []string{dataDir}
+	full := []check.ID{check.DiskFull, check.ErrorSurvived}
+	afterSnapshot := func(command string) func(*member) {
+		return func(m *member) {
+			m.set("snapshot-count", "2")
+			m.comesUpAndWrites(4)
+			m.Run(command)
+		}
+	}
+
+	return []spoil{
+		{name: "disk too small for a log", names: names, also: full, fresh: true, do: script(remount + "mount -o remount,size=50m " + dataDir)},
+		{
+			name: "disk without inodes", names: names, also: full,
+			do: script(remount + "mount -o remount,nr_inodes=$(find " + dataDir + " | wc -l) " + dataDir),
+		},
+		{name: "disk not mounted", names: names, do: script("echo /dev/sdz " + dataDir + " ext4 defaults 0 0 >>/etc/fstab")},
+		{name: "db missing after a snapshot", names: names, do: afterSnapshot("rm " + dataDir + "/member/snap/db")},
+		{name: "db older than a snapshot", names: names, do: afterSnapshot("cat /run/private/data/member/snap/db >" + dataDir + "/member/snap/db")},
+		{name: "data without its snapshots", names: names, do: afterSnapshot("rm -f " + dataDir + "/member/snap/*.snap")},
+	}
+}
+
+// comesUpAndWrites leaves the member stopped, and without a log of that run.
+func (m *member) comesUpAndWrites(writes int) {
+	m.write()
+	m.comesUp()
+	for range writes {
+		m.Run(m.client(time.Minute) + "put key value")
+	}
+
+	m.stop()
+	m.Run("rm -f " + Journal + " " + podLogs + "/*")
 }
 
 // added are settings that people copy from elsewhere.

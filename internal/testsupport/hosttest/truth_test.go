@@ -39,22 +39,18 @@ func expectConsistent(t *testing.T, m *Machine, diagnosed string) {
 func (m *member) holdAgainstTruth(s spoil, works bool, d diagnosis) {
 	m.t.Helper()
 	ended := m.ended()
-	claims := map[string]bool{
-		"cannot start": ended, "may be kept from starting": ended, "does not run": ended, "stopped with": ended,
-		"cannot serve its clients": !works && !ended,
-		// It has just been started so, and it has no peers.
-		"will not start the next time": false, "cannot talk to its peers": false, "Start the other members": false,
+	// The other claims are false: it has just been started so, and it has no peers.
+	holds := map[string]bool{
+		"": true, check.CannotStart: ended, check.MayNotStart: ended, check.MayUseWrongData: true,
+		check.CannotServeClients: !works && !ended, check.MayFailClients: true, check.MayLosePeers: true,
 	}
 
 	for _, f := range d.Findings {
-		said := f.Text + " " + strings.Join(f.Figures, " ")
-		for _, step := range f.Steps {
-			said += " " + step.Text
+		if !holds[f.Claim] {
+			m.t.Errorf("%s is false in %s: %s", f.Claim, f.ID, f.Text)
 		}
-		for claim, holds := range claims {
-			if strings.Contains(said, claim) && !holds {
-				m.t.Errorf("%q is false in %s: %s", claim, f.ID, said)
-			}
+		if (f.ID == check.MemberStopped || f.ID == check.Crashed) && !ended {
+			m.t.Errorf("the member runs, but there is %s: %s", f.ID, f.Text)
 		}
 
 		if !s.bearsOut(f, works && !ended) {

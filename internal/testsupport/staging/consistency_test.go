@@ -2,7 +2,6 @@ package staging
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -65,24 +64,25 @@ func TestReportsOfAllLogsAreConsistent(t *testing.T) {
 	}
 }
 
-// A claim whose sentence was reworded would never be checked again.
-func TestClaimsAreStillMade(t *testing.T) {
-	var source strings.Builder
-	for _, pattern := range []string{"../../cluster/*.go", "../../judge/check/*.go"} {
-		files, err := filepath.Glob(pattern)
-		etcdtest.OK(t, err)
-		for _, file := range files {
-			if !strings.HasSuffix(file, "_test.go") {
-				text, err := os.ReadFile(file)
-				etcdtest.OK(t, err)
-				source.Write(text)
-			}
-		}
-	}
-
-	for _, c := range claims {
-		if !strings.Contains(source.String(), c.words) {
-			t.Errorf("no sentence has %q", c.words)
+// Each report is held against a truth that only one of its fields contradicts.
+func TestFalseClaimsAreFound(t *testing.T) {
+	oneKilled := checktest.Of(checktest.Well, checktest.Well, checktest.Killed)
+	for _, c := range []struct {
+		name  string
+		seen  checktest.Cluster
+		third Condition
+		wrong int
+	}{
+		{name: "all is true", seen: oneKilled, third: Stopped},
+		{name: "it still listens", seen: oneKilled, third: Frozen, wrong: 1},
+		{name: "it still votes", seen: oneKilled, third: ClosedToUs, wrong: 1},
+		{name: "it does not vote", seen: checktest.Three(), third: Isolated, wrong: 1},
+		{name: "it does not answer", seen: checktest.Three(), third: ClosedToUs, wrong: 1},
+	} {
+		truth := Truth{Members: map[string]Condition{"m1": 0, "m2": 0, "m3": c.third}}
+		report := diagnose.New(diagnose.Input{View: c.seen.Judged(), Now: checktest.Now})
+		if wrong := truth.Report(report); len(wrong) != c.wrong {
+			t.Errorf("%s: got %q, want %d", c.name, wrong, c.wrong)
 		}
 	}
 }

@@ -1,14 +1,13 @@
 // Package staging holds a report against what a test has done to the cluster.
 //
 // Other tests ask whether the staged fault is named. This asks whether all the rest is true: each
-// finding, wherever it stands, and each sentence in it that claims something. A finding that has no
+// finding, wherever it stands, and each field that claims something. A finding that has no
 // row here counts as false, unless the test says that it has staged it.
 package staging
 
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -50,26 +49,24 @@ func (t Truth) Report(r diagnose.Report) (wrong []string) {
 		if !t.allows(f) {
 			wrong = append(wrong, fmt.Sprintf("%s was not staged: %s", f.ID, f.Text))
 		}
-
-		wrong = append(wrong, t.falseClaims(f.Member, f.Text)...)
-		for _, text := range f.Figures {
-			wrong = append(wrong, t.falseClaims(f.Member, text)...)
-		}
-		for _, step := range f.Steps {
-			wrong = append(wrong, t.falseClaims(f.Member, step.Text)...)
+		if !t.bearsOutClaim(f) {
+			wrong = append(wrong, fmt.Sprintf("%s is false in: %s", f.Claim, f.Text))
 		}
 	}
 
+	// A login that did not finish has the same reason, with a help of its own.
 	for _, u := range r.Unreachable {
-		wrong = append(wrong, t.falseClaims(u.Member, u.Help)...)
+		if u.Help == cluster.ReasonAuth.Help() && !slices.Contains(t.Also, check.LoginRejected) {
+			wrong = append(wrong, "the login is right, but is called rejected at "+u.Endpoint)
+		}
 	}
 
-	// The summary quotes findings, each of which is about its own member.
-	summary := r.Summary
-	for _, f := range r.Findings {
-		summary = strings.Replace(summary, f.Text, "", 1)
+	if r.Health == cluster.Healthy && t.is("", silent) {
+		wrong = append(wrong, "a member is silent, but the cluster is called healthy")
 	}
-	wrong = append(wrong, t.falseClaims("", summary+" "+r.NextFailure)...)
+	if spare := t.tolerance(absent); r.Tolerance != nil && (*r.Tolerance > 0) != (spare > 0) {
+		wrong = append(wrong, fmt.Sprintf("the cluster tolerates %d failures, not %d", spare, *r.Tolerance))
+	}
 	return slices.Compact(slices.Sorted(slices.Values(wrong)))
 }
 
@@ -117,33 +114,19 @@ func (t Truth) allows(f check.Finding) bool {
 	return false
 }
 
-// claims are sentences that say more than the ID of their finding, with what they need to be true.
-var claims = []struct {
-	words string
-	holds func(t Truth, member string) bool
-}{
-	{"Nothing listens at its address", func(t Truth, m string) bool { return t.is(m, Stopped|NeverStarted|ClosedToUs) }},
-	{"so it runs", func(t Truth, m string) bool { return !t.is(m, Stopped) }},
-	{"Start the missing members", func(t Truth, _ string) bool { return t.is("", Stopped) }},
-	{"Start the other members", func(t Truth, _ string) bool { return t.is("", Stopped) }},
-	{"cannot afford to lose another member", func(t Truth, _ string) bool { return t.tolerance(absent) < 1 }},
-	{"If one more member fails, the quorum is lost", func(t Truth, _ string) bool { return t.tolerance(absent) < 1 }},
-	{"The cluster survives", func(t Truth, _ string) bool { return t.tolerance(absent) >= 1 }},
-	{"every member answers", func(t Truth, _ string) bool { return !t.is("", silent) }},
-	{"missing or wrong", loginIsWrong},
-	{"login was rejected", loginIsWrong},
-	{"rejects the login", loginIsWrong},
-}
-
-func loginIsWrong(t Truth, _ string) bool { return slices.Contains(t.Also, check.LoginRejected) }
-
-func (t Truth) falseClaims(member, text string) (wrong []string) {
-	for _, c := range claims {
-		if strings.Contains(text, c.words) && !c.holds(t, member) {
-			wrong = append(wrong, fmt.Sprintf("%q is false in: %s", c.words, text))
-		}
+// bearsOutClaim reports whether what a finding says beyond its ID can be true. A claim without a row is false.
+func (t Truth) bearsOutClaim(f check.Finding) bool {
+	switch f.Claim {
+	case "":
+		return true
+	case check.NothingListens:
+		return t.is(f.Member, Stopped|NeverStarted|ClosedToUs)
+	case check.StillLeads:
+		return !t.is(f.Member, Stopped)
+	case check.CannotStart, check.MayNotStart:
+		return t.is(f.Member, Stopped|NeverStarted)
 	}
-	return wrong
+	return false
 }
 
 // is reports whether a member is in one of the conditions. For "", any member may be.

@@ -1,0 +1,33 @@
+package check
+
+// The values of Finding.Claim. They appear in JSON, so they never change.
+const (
+	// These are for MemberDown.
+	NothingListens = "nothing_listens"
+	StillLeads     = "still_leads"
+
+	// These say what a flaw on the host does to its member.
+	CannotStart        = "cannot_start"
+	MayNotStart        = "may_not_start"
+	WillNotRestart     = "will_not_restart"
+	MayUseWrongData    = "may_use_wrong_data"
+	CannotServeClients = "cannot_serve_clients"
+	MayFailClients     = "may_fail_clients"
+	CannotReachPeers   = "cannot_reach_peers"
+	MayLosePeers       = "may_lose_peers"
+)
+
+// claimWords has the words with which a text makes each claim.
+var claimWords = map[string]string{
+	NothingListens: " Nothing listens at its address.",
+	StillLeads:     " The others follow it as their leader, so it runs, but we do not reach its client port.",
+
+	CannotStart:        " cannot start",
+	MayNotStart:        " may be kept from starting",
+	WillNotRestart:     " will not start the next time",
+	MayUseWrongData:    " may start with the wrong data",
+	CannotServeClients: " cannot serve its clients",
+	MayFailClients:     " may fail the next connection of a client",
+	CannotReachPeers:   " cannot talk to its peers",
+	MayLosePeers:       " may lose its peers at the next restart or reconnect",
+}
