@@ -1,7 +1,7 @@
 package etcdtest
 
 import (
-	"go/version"
+	goversion "go/version"
 	"os"
 	"strings"
 	"testing"
@@ -31,5 +31,5 @@ func Binary(t testing.TB, release string) string {
 
 // Older reports whether a release, such as 3.5, precedes another. No release precedes "".
 func Older(release, other string) bool {
-	return version.Compare("go"+release, "go"+other) < 0 // Go numbers its releases in the same way.
+	return goversion.Compare("go"+release, "go"+other) < 0 // Go numbers its releases in the same way.
 }
