@@ -62,16 +62,36 @@ func (p pager) ringing(at time.Duration) []sentAlert {
 	return alerts
 }
 
-// dismissed returns the kinds of a cluster's pages that people saw when they pressed Silence.
-func (p pager) dismissed(cluster string, at time.Duration) (kinds []string) {
+// rings reports whether such an alert is open, and not silenced.
+func (p pager) rings(at time.Duration, such func(sentAlert) bool) bool {
+	return slices.ContainsFunc(p.ringing(at), such)
+}
+
+// dismissed reports whether people saw such a page when they pressed Silence.
+func (p pager) dismissed(at time.Duration, such func(sentAlert) bool) bool {
 	for _, s := range p.silences {
 		for _, a := range s.Shown {
-			if s.At.Sub(epoch) <= at && a.Labels["severity"] == "critical" && a.names(cluster) {
-				kinds = append(kinds, a.Labels["kind"])
+			if s.At.Sub(epoch) <= at && a.Labels["severity"] == "critical" && such(a) {
+				return true
 			}
 		}
 	}
-	return kinds
+	return false
+}
+
+// wakes reports whether such an alert wakes a person who has acknowledged all incidents and gone back to sleep.
+// Only a new incident does that: an acknowledged one is updated in silence.
+func (p pager) wakes(acknowledged, until time.Duration, such func(sentAlert) bool) bool {
+	open := map[string]bool{}
+	for _, m := range p.events {
+		opens := m.Status == "firing" && !open[m.Group]
+		asleep := acknowledged < m.At.Sub(epoch) && m.At.Sub(epoch) <= until
+		if opens && asleep && slices.ContainsFunc(m.Alerts, such) {
+			return true
+		}
+		open[m.Group] = m.Status == "firing"
+	}
+	return false
 }
 
 // pages returns the names of all alerts that paged for a cluster.
@@ -97,6 +117,34 @@ func (a sentAlert) names(cluster string) bool {
 	return slices.Contains(word.FindAllString(a.Annotations["description"], -1), cluster)
 }
 
-func anyNames(alerts []sentAlert, cluster string) bool {
-	return slices.ContainsFunc(alerts, func(a sentAlert) bool { return a.names(cluster) })
+var memberName = regexp.MustCompile(`\bm\d\b`)
+
+// member returns the name of the member that an alert is about, or nothing if it is about no single one.
+func (a sentAlert) member() string {
+	for _, label := range []string{"member", "instance", "endpoint", "server_id"} {
+		if name := memberName.FindString(a.Labels[label]); name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+func (a sentAlert) covers(member string) bool { return a.member() == "" || a.member() == member }
+
+func (a sentAlert) native() bool { return a.Labels["origin"] == "native" }
+
+// pageFor selects the alerts of a cluster that have one of the kinds.
+func pageFor(cluster string, kinds ...string) func(sentAlert) bool {
+	return func(a sentAlert) bool { return slices.Contains(kinds, a.Labels["kind"]) && a.names(cluster) }
+}
+
+func alertNames(alerts []sentAlert, such func(sentAlert) bool) []string {
+	var names []string
+	for _, a := range alerts {
+		if such(a) {
+			names = append(names, a.Labels["alertname"])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -44,19 +45,27 @@ func (s sampler) gauge(metric string, v float64) { s.values(metric)[s.round] = v
 func (s sampler) flag(metric string, is bool) { s.gauge(metric, oneIf(is)) }
 
 // counter grows by one a second while something happens, and starts anew after a gap.
-func (s sampler) counter(metric string, happens bool) {
+func (s sampler) counter(metric string, happens bool) { s.grow(metric, oneIf(happens)) }
+
+func (s sampler) grow(metric string, perSecond float64) {
 	values := s.values(metric)
-	values[s.round] = oneIf(happens) * scrapeEvery.Seconds()
+	values[s.round] = perSecond * scrapeEvery.Seconds()
 	if s.round > 0 && !math.IsNaN(values[s.round-1]) {
 		values[s.round] += values[s.round-1]
 	}
 }
 
-// histogram has durations of milliseconds, or of nearly a second.
-func (s sampler) histogram(metric string, happens, slow bool) {
+// Of the real buckets, these are enough for the staged durations.
+var (
+	probeBounds = []float64{0.1, 1, math.Inf(1)}
+	syncBounds  = []float64{0.004, 0.256, 0.512, 1.024, math.Inf(1)}
+)
+
+func (s sampler) histogram(metric string, bounds []float64, happens bool, seconds float64) {
 	s.counter(metric+"_count", happens)
-	for _, le := range []string{"0.1", "1", "+Inf"} {
-		s.with("le=%q", le).counter(metric+"_bucket", happens && (!slow || le != "0.1"))
+	s.grow(metric+"_sum", oneIf(happens)*seconds)
+	for _, le := range bounds {
+		s.with(`le="%v"`, le).counter(metric+"_bucket", happens && seconds <= le)
 	}
 }
 
@@ -77,7 +86,7 @@ func (n night) scrapes(end time.Duration) map[string][]float64 {
 				if n.exporterRules && i < n.exporters {
 					m.scrapeExporter(s, i)
 				}
-				if n.nativeRules {
+				if n.nativeRules && !m.removed() {
 					m.scrapeMember(s, i)
 				}
 			}
@@ -86,17 +95,39 @@ func (n night) scrapes(end time.Duration) map[string][]float64 {
 	return s.series
 }
 
+// scrapeExporter scrapes the old address of an exporter, the new one, or both while they overlap.
 func (m moment) scrapeExporter(s sampler, i int) {
-	s = s.with(`job="etcd-monitor",instance="%s-monitor-%d:8080"`, m.ownerOfExporters(m.cluster), i)
+	const target = `job="etcd-monitor",instance="%s-monitor-%d:8080"`
+	owner := m.ownerOfExporters(m.cluster)
+	move, moves := m.planned(exportersMoved, owner)
+	if !moves || m.at < move.at {
+		m.scrapeAddress(s.with(target, owner, i), i, !m.removed())
+	}
+
+	if moves && m.at >= move.at+move.handover {
+		// A successor that starts early already has the new configuration.
+		afterMove := m
+		afterMove.at = max(m.at, move.at)
+		m.scrapeAddress(s.with(target, owner, i+3), i, !afterMove.removed())
+	}
+}
+
+func (m moment) scrapeAddress(s sampler, i int, hasCluster bool) {
 	if m.exporterRuns(i) || !m.vanishing {
 		s.flag("up", m.exporterRuns(i))
 	}
 	if !m.exporterRuns(i) {
 		return
 	}
-	s.gauge("etcd_monitor_build_info", 1)
 
-	s = s.with("cluster=%q", m.cluster)
+	s.gauge("etcd_monitor_build_info", 1)
+	if hasCluster {
+		m.reportCluster(s.with("cluster=%q", m.cluster), i)
+	}
+}
+
+// reportCluster adds what one exporter says of the cluster.
+func (m moment) reportCluster(s sampler, i int) {
 	reaches := func(member int) bool { return m.runs(member) && !m.has(i, exporterCut) }
 	s.flag("etcd_monitor_cluster_up", howMany(reaches) > 0)
 	s.with(`collector="quorum"`).gauge("etcd_monitor_scrape_collector_success", 1)
@@ -110,19 +141,36 @@ func (m moment) scrapeExporter(s sampler, i int) {
 		s.flag("etcd_monitor_cluster_has_quorum", m.hasQuorum())
 		s.with(`reason="leaders"`).flag("etcd_monitor_cluster_split_brain", m.anyHas(twoLeaders))
 		s.flag("etcd_monitor_cluster_accepts_connections", !m.locksClientsOut())
+		s.with(`reason="cluster_id"`).flag("etcd_monitor_cluster_split_brain", m.anyHas(ownCluster))
+		s.gauge("etcd_monitor_cluster_ids", 1+oneIf(m.anyHas(ownCluster)))
+		s.flag("etcd_monitor_cluster_membership_stale", !m.hasQuorum())
+		s.gauge("etcd_monitor_cluster_voters", 3)
 		s.gauge("etcd_monitor_cluster_quorum_size", 2)
 		s.gauge("etcd_monitor_cluster_voters_up", float64(howMany(m.runs)))
 	}
 
+	replacement, replaced := m.done(memberReplaced, m.cluster)
+	stale := replaced && replacement.staleEndpoint
+	if stale {
+		s.with(`endpoint="https://m%d:2379",reason="refused"`, replacement.member).gauge("etcd_monitor_member_unreachable", 1)
+	}
+
 	for member := range 3 {
-		own, endpoint := s.with(`member="m%d"`, member), fmt.Sprintf(`endpoint="https://m%d:2379"`, member)
-		own.flag("etcd_monitor_member_up", reaches(member))
+		own := s.with("member=%q", m.name(member))
+		endpoint := fmt.Sprintf(`endpoint="https://%s:2379"`, m.name(member))
+		discovered := stale && member == replacement.member
+		own.with("member_id=%q,cluster_id=%q", m.id(member), m.cluster).gauge("etcd_monitor_member_info", 1)
+		own.flag("etcd_monitor_member_configured", !discovered && !m.has(member, ownCluster))
 		if m.exporterSees(i) {
 			own.with(`alarm="NOSPACE"`).flag("etcd_monitor_member_alarm_active", m.has(member, full))
 		}
+		if m.has(member, ownCluster) {
+			continue // Another cluster answers at its address, so its state is unknown.
+		}
 
+		own.flag("etcd_monitor_member_up", reaches(member))
 		probe, answers := own.with(`op="read_linearizable"`), reaches(member) && m.serves(member)
-		probe.histogram("etcd_monitor_probe_duration_seconds", answers, m.has(member, slowSyncs))
+		probe.histogram("etcd_monitor_probe_duration_seconds", probeBounds, answers, m.syncSeconds(member))
 		probe.with(`reason="timeout"`).counter("etcd_monitor_probe_errors_total", !answers)
 		if !reaches(member) {
 			own.with(`%s,reason="refused"`, endpoint).gauge("etcd_monitor_member_unreachable", 1)
@@ -135,13 +183,25 @@ func (m moment) scrapeExporter(s sampler, i int) {
 	}
 }
 
+func (m moment) id(member int) string { return m.cluster + "-" + m.name(member) }
+
 // reportMember adds what the exporter says of a member that answers.
 func (m moment) reportMember(s sampler, i int) {
 	s.flag("etcd_monitor_member_partition_suspected", !m.serves(i) && howMany(m.runs) >= 2)
 	s.flag("etcd_monitor_member_accepts_connections", m.accepts(i))
-	s.gauge("etcd_monitor_member_db_size_bytes", m.size(i))
+
+	size, growth := m.database(i)
+	s.gauge("etcd_monitor_member_db_size_bytes", size)
+	s.gauge("etcd_monitor_member_db_in_use_bytes", size)
+	s.gauge("etcd_monitor_member_db_growth_bytes_per_second", growth)
+	s.gauge("etcd_monitor_member_db_seconds_to_quota", secondsToQuota(size, growth))
 	s.gauge("etcd_monitor_member_db_quota_bytes", nightQuota)
-	s.histogram("etcd_monitor_member_wal_fsync_duration_seconds", m.serves(i), m.has(i, slowSyncs))
+
+	s.histogram("etcd_monitor_member_wal_fsync_duration_seconds", syncBounds, m.serves(i), m.syncSeconds(i))
+	if m.floorGauge && m.serves(i) {
+		s.gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds", m.syncSeconds(i))
+	}
+
 	if m.serves(i) {
 		s.flag("etcd_monitor_member_data_differs", m.has(i, otherData))
 	}
@@ -149,9 +209,9 @@ func (m moment) reportMember(s sampler, i int) {
 }
 
 func (m moment) scrapeMember(s sampler, i int) {
-	s = s.with(`job="etcd",cluster=%q,instance="m%d:2381"`, m.cluster, i)
+	s = s.with(`job="etcd",cluster=%q,instance="%s:2381"`, m.cluster, m.name(i))
 	if m.proxied {
-		s = s.with(`via="proxy",member="m%d"`, i)
+		s = s.with(`via="proxy",member=%q`, m.name(i))
 	}
 	if m.runs(i) || !m.vanishing {
 		s.flag("up", m.scraped(i))
@@ -160,24 +220,30 @@ func (m moment) scrapeMember(s sampler, i int) {
 		return
 	}
 
-	s.with(`server_id="%s%d"`, m.cluster, i).gauge("etcd_server_id", 1)
+	size, _ := m.database(i)
+	s.with("server_id=%q", m.id(i)).gauge("etcd_server_id", 1)
 	s.flag("etcd_server_has_leader", m.serves(i))
-	s.gauge("etcd_mvcc_db_total_size_in_bytes", m.size(i))
+	s.flag("etcd_server_is_leader", m.leads(i))
+	s.gauge("etcd_debugging_mvcc_current_revision", m.revision(i))
+	s.gauge("etcd_server_proposals_applied_total", 10000)
+	s.gauge("etcd_mvcc_db_total_size_in_bytes", size)
+	s.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", size)
 	s.gauge("etcd_server_quota_backend_bytes", nightQuota)
 	s.gauge("etcd_debugging_mvcc_keys_total", 1000)
 	s.counter("process_cpu_seconds_total", true)
 	s.counter("etcd_mvcc_put_total", m.busy && m.serves(i) && m.writable())
-	s.histogram("etcd_disk_wal_fsync_duration_seconds", m.serves(i), m.has(i, slowSyncs))
+	s.histogram("etcd_disk_wal_fsync_duration_seconds", syncBounds, m.serves(i), m.syncSeconds(i))
 	m.requests(s.with(`grpc_service="etcdserverpb.KV",grpc_type="unary"`), i, "grpc_server_handled_total", "grpc_code")
 
 	for peer := range 3 {
 		if peer != i {
-			s.with(`To="%s%d"`, m.cluster, peer).counter("etcd_network_peer_round_trip_time_seconds_count", true)
+			s.with("Remote=%q", m.id(peer)).flag("etcd_network_active_peers", m.connected(i) && m.connected(peer))
+			s.with("To=%q", m.id(peer)).counter("etcd_network_peer_round_trip_time_seconds_count", true)
 		}
 
 		// The series appears with the first alarm, and stays when that is disarmed.
 		const alarms = "etcd_debugging_server_alarms"
-		alarm := s.with(`alarm_type="NOSPACE",server_id="%s%d"`, m.cluster, peer)
+		alarm := s.with(`alarm_type="NOSPACE",server_id=%q`, m.id(peer))
 		if m.has(peer, full) || s.round > 0 && !math.IsNaN(alarm.values(alarms)[s.round-1]) {
 			alarm.flag(alarms, m.has(peer, full))
 		}
@@ -192,14 +258,31 @@ func (m moment) requests(s sampler, member int, metric, label string) {
 	}
 }
 
-func (m moment) size(member int) float64 {
-	switch {
-	case m.anyHas(full):
-		return nightQuota
-	case m.has(member, nearlyFull):
-		return 0.97 * nightQuota
+// secondsToQuota is infinite without growth, unless the database is full.
+func secondsToQuota(size, growth float64) float64 {
+	if size >= nightQuota {
+		return 0
 	}
-	return 0.1 * nightQuota
+	return (nightQuota - size) / growth
+}
+
+// runsOf packs values without changing any.
+func runsOf(values []float64) []run {
+	var runs []run
+	for len(values) > 0 {
+		r := run{Scrapes: 1, First: values[0]}
+		if len(values) > 1 && math.Abs(values[1]-r.First) < math.Inf(1) {
+			r.Step = values[1] - r.First
+		}
+
+		// Unlike the operator, Compare finds NaN equal to itself.
+		for r.Scrapes < len(values) && cmp.Compare(values[r.Scrapes], r.First+float64(r.Scrapes)*r.Step) == 0 {
+			r.Scrapes++
+		}
+		runs = append(runs, r)
+		values = values[r.Scrapes:]
+	}
+	return runs
 }
 
 // The nights invent their series. Those that say what is up must be as a real exporter and etcd had them.
@@ -216,7 +299,8 @@ func TestNightsAgreeWithRecordings(t *testing.T) {
 	}
 	metrics := strings.Fields(`etcd_monitor_cluster_up etcd_monitor_cluster_has_quorum etcd_monitor_cluster_quorum_unknown
 		etcd_monitor_member_up etcd_monitor_member_partition_suspected etcd_monitor_member_alarm_active
-		etcd_monitor_member_data_differs etcd_server_has_leader`)
+		etcd_monitor_member_data_differs etcd_monitor_member_info etcd_monitor_cluster_ids etcd_monitor_cluster_voters
+		etcd_server_has_leader etcd_server_is_leader`)
 
 	for name, f := range staged {
 		r := readRecording(t, "testdata/recordings/"+name+".idle.gz")

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -22,6 +21,8 @@ const (
 	partitioned  trouble = "members cut off"
 	full         trouble = "NOSPACE"
 	nearlyFull   trouble = "databases nearly full"
+	filling      trouble = "databases fill steadily up to the quota"
+	ownCluster   trouble = "members started as a new cluster"
 	slowSyncs    trouble = "slow disks"
 	otherData    trouble = "members with other data"
 	twoLeaders   trouble = "split brain"
@@ -32,12 +33,6 @@ const (
 	exporterCut  trouble = "exporters cannot connect"
 	lockedOut    trouble = "exporters cannot log in"
 )
-
-// drawn has each trouble as often as it is to be drawn.
-var drawn = []trouble{
-	killed, killed, killed, nodesLost, nodesLost, partitioned, partitioned, partitioned, full, full, nearlyFull, slowSyncs, slowSyncs,
-	otherData, twoLeaders, expiringSoon, unscraped, exporterDead, exporterDead, exporterCut, lockedOut, refusing,
-}
 
 // fault is a trouble for a time since the epoch. If it flaps, it lasts for on, and then pauses for off.
 type fault struct {
@@ -60,6 +55,37 @@ func (f fault) String() string {
 	return text
 }
 
+// work is what people change for good.
+type work string
+
+const (
+	memberReplaced work = "member replaced"
+	clusterRemoved work = "cluster removed from the exporters, and its targets from Prometheus"
+	exportersMoved work = "exporters moved to new addresses"
+)
+
+// change is work that is done at a time since the epoch. A night has each work at most once for an owner.
+type change struct {
+	work  work
+	owner string // a cluster, or shared
+	at    time.Duration
+
+	member        int           // the one that is replaced
+	staleEndpoint bool          // its address stays among the endpoints of the exporters
+	handover      time.Duration // from the end of the old exporters to the start of the new ones; negative if they overlap
+}
+
+func (c change) String() string {
+	text := fmt.Sprintf("%s: %s at %v", c.owner, c.work, c.at)
+	switch c.work {
+	case memberReplaced:
+		text += fmt.Sprintf(", m%d, stale endpoint: %t", c.member, c.staleEndpoint)
+	case exportersMoved:
+		text += fmt.Sprintf(", handover: %v", c.handover)
+	}
+	return text
+}
+
 // press is the input of tools/alertmanager/replay, which describes it.
 type press struct {
 	At    time.Time
@@ -76,6 +102,8 @@ type setup struct {
 	vanishing                  bool // what is dead is no target
 	plain                      bool // Alertmanager has none of our files
 	busy                       bool
+	barelySlow                 bool // slow syncs are in the same bucket as the limit
+	floorGauge                 bool // the exporter reports a lower bound for the p99 of syncs
 	shuffle                    uint64
 }
 
@@ -83,45 +111,8 @@ type setup struct {
 type night struct {
 	setup
 	faults  []fault
+	changes []change
 	presses []press
-}
-
-func drawNight(r *rand.Rand) night {
-	oneIn := func(n int) bool { return r.IntN(n) == 0 }
-	between := func(least, most time.Duration) time.Duration {
-		return (least + time.Duration(r.Int64N(int64(most-least)))).Round(scrapeEvery)
-	}
-
-	sets := r.IntN(3)
-	n := night{setup: setup{
-		exporters: 1 + 2*r.IntN(2), sharedExporters: oneIn(3), exporterRules: sets != 0, nativeRules: sets != 1,
-		proxied: oneIn(4), vanishing: oneIn(3), plain: oneIn(3), busy: oneIn(2), shuffle: r.Uint64(),
-	}}
-
-	from := time.Minute
-	for range 1 + min(r.IntN(5), 2) {
-		// Most faults are in the north, so that they meet.
-		f := fault{trouble: drawn[r.IntN(len(drawn))], owner: nightClusters[r.IntN(5)/4], hit: r.Perm(3)[:1+r.IntN(3)]}
-		f.from, f.to = from, from+between(2*time.Minute, 30*time.Minute)
-		if oneIn(20) {
-			f.to += time.Hour // longer than most ranges of the rules
-		}
-		if oneIn(4) {
-			f.on, f.off = between(30*time.Second, 6*time.Minute), between(scrapeEvery, 3*time.Minute)
-		}
-		if f.trouble == exporterDead {
-			f.owner = n.ownerOfExporters(f.owner)
-		}
-		n.faults = append(n.faults, f)
-
-		if oneIn(2) {
-			n.presses = append(n.presses, pressAt(from+between(2*time.Minute, 10*time.Minute), f.owner, r.IntN(100)))
-		}
-		if from += between(0, 12*time.Minute); oneIn(4) {
-			from = f.to + between(0, 8*time.Minute)
-		}
-	}
-	return n
 }
 
 // pressAt is a second late, so that it does not race with a message.
@@ -139,15 +130,39 @@ func (n night) ownerOfExporters(cluster string) string {
 // without returns the night in which nothing happens in a cluster.
 func (n night) without(cluster string) night {
 	n.faults = slices.DeleteFunc(slices.Clone(n.faults), func(f fault) bool { return f.owner == cluster })
+	n.changes = slices.DeleteFunc(slices.Clone(n.changes), func(c change) bool { return c.owner == cluster })
 	n.presses = slices.DeleteFunc(slices.Clone(n.presses), func(p press) bool { return p.About == cluster })
 	return n
 }
 
-func (n night) lastRepair() (at time.Duration) {
+// end is when all incidents must be closed.
+func (n night) end() time.Duration {
+	var last time.Duration
 	for _, f := range n.faults {
-		at = max(at, f.to)
+		last = max(last, f.to)
 	}
-	return at
+	for _, c := range n.changes {
+		last = max(last, c.at)
+	}
+	return last + closedAfter
+}
+
+func (n night) planned(w work, owner string) (change, bool) {
+	for _, c := range n.changes {
+		if c.work == w && c.owner == owner {
+			return c, true
+		}
+	}
+	return change{}, false
+}
+
+// moments returns the truth about a cluster at every scrape, with both ends included.
+func (n night) moments(cluster string, from, to time.Duration) []moment {
+	var all []moment
+	for at := from; at <= to; at += scrapeEvery {
+		all = append(all, moment{night: &n, cluster: cluster, at: at})
+	}
+	return all
 }
 
 // moment is the truth about one cluster at one time.
@@ -155,6 +170,24 @@ type moment struct {
 	*night
 	cluster string
 	at      time.Duration
+}
+
+func (m moment) done(w work, owner string) (change, bool) {
+	c, ok := m.planned(w, owner)
+	return c, ok && c.at <= m.at
+}
+
+func (m moment) removed() bool {
+	_, ok := m.done(clusterRemoved, m.cluster)
+	return ok
+}
+
+// name returns m0, m1 or m2. Their replacements are m3, m4 and m5.
+func (m moment) name(member int) string {
+	if c, ok := m.done(memberReplaced, m.cluster); ok && c.member == member {
+		member += 3
+	}
+	return fmt.Sprint("m", member)
 }
 
 func (m moment) hits(owner string, i int, troubles ...trouble) bool {
@@ -166,11 +199,59 @@ func (m moment) hits(owner string, i int, troubles ...trouble) bool {
 func (m moment) has(i int, troubles ...trouble) bool { return m.hits(m.cluster, i, troubles...) }
 func (m moment) anyHas(t trouble) bool               { return m.has(0, t) || m.has(1, t) || m.has(2, t) }
 
-func (m moment) runs(member int) bool      { return !m.has(member, killed, nodesLost) }
+func (m moment) runs(member int) bool      { return !m.has(member, killed, nodesLost, ownCluster) }
 func (m moment) connected(member int) bool { return m.runs(member) && !m.has(member, partitioned) }
 func (m moment) serves(member int) bool    { return m.connected(member) && m.hasQuorum() }
 func (m moment) hasQuorum() bool           { return howMany(m.connected) >= 2 }
 func (m moment) writable() bool            { return m.hasQuorum() && !m.anyHas(full) }
+
+// leads is true for the first member that serves, and in a split brain for the second too.
+func (m moment) leads(member int) bool {
+	before := howMany(func(other int) bool { return other < member && m.serves(other) })
+	return m.serves(member) && (before == 0 || before == 1 && m.anyHas(twoLeaders))
+}
+
+// database returns the size in bytes, and the growth per second.
+func (m moment) database(member int) (size, growth float64) {
+	const usual = 0.1 * nightQuota
+	switch {
+	case m.anyHas(full):
+		return nightQuota, 0
+	case m.has(member, nearlyFull):
+		return 0.97 * nightQuota, 0
+	}
+
+	for _, f := range m.faults {
+		if f.trouble == filling && f.owner == m.cluster && f.active(m.at) {
+			growth = (nightQuota - usual) / (f.to - f.from).Seconds()
+			return usual + growth*(m.at-f.from).Seconds(), growth
+		}
+	}
+	return usual, 0
+}
+
+// revision rises whenever data begins to differ. The member with other data lacks those writes until its repair.
+func (m moment) revision(member int) float64 {
+	revision := 1000.0
+	for _, f := range m.faults {
+		written := f.trouble == otherData && f.owner == m.cluster && f.from <= m.at
+		lacking := f.active(m.at) && slices.Contains(f.hit, member)
+		if written && !lacking {
+			revision += 1000
+		}
+	}
+	return revision
+}
+
+func (m moment) syncSeconds(member int) float64 {
+	switch {
+	case !m.has(member, slowSyncs):
+		return 0.003
+	case m.barelySlow:
+		return 0.505
+	}
+	return 0.9
+}
 
 func (m moment) accepts(member int) bool { return m.runs(member) && !m.has(member, refusing) }
 
@@ -181,18 +262,30 @@ func (m moment) exporterRuns(i int) bool {
 	return i < m.exporters && !m.hits(m.ownerOfExporters(m.cluster), i, exporterDead, nodesLost)
 }
 
+func (m moment) exporterConnects(i int) bool {
+	return m.exporterRuns(i) && !m.has(i, exporterCut) && howMany(m.runs) > 0
+}
+
 func (m moment) exporterSees(i int) bool {
-	return m.exporterRuns(i) && !m.has(i, exporterCut, lockedOut) && howMany(m.runs) > 0
+	return m.exporterConnects(i) && !m.has(i, lockedOut) && !m.removed()
 }
 
 // scraped reports whether Prometheus gets the member's own metrics, which need no login.
 func (m moment) scraped(member int) bool {
-	return m.runs(member) && !m.has(member, unscraped) && (!m.proxied || m.exporterRuns(0) && !m.has(0, exporterCut))
+	hidden := m.has(member, unscraped) || m.proxied && !m.exporterConnects(0)
+	return m.runs(member) && !hidden && !m.removed()
+}
+
+func (m moment) seenByExporter() bool { return m.exporterRules && howMany(m.exporterSees) > 0 }
+
+// seenServing reports whether the native rules get the metrics of a member that serves.
+func (m moment) seenServing(member int) bool {
+	return m.nativeRules && m.scraped(member) && m.serves(member)
 }
 
 // observed reports whether any loaded rules get word from a member.
 func (m moment) observed() bool {
-	return m.exporterRules && howMany(m.exporterSees) > 0 || m.nativeRules && howMany(m.scraped) > 0
+	return m.seenByExporter() || m.nativeRules && howMany(m.scraped) > 0
 }
 
 func howMany(is func(int) bool) (n int) {

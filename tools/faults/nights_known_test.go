@@ -54,11 +54,24 @@ func TestHardNights(t *testing.T) {
 			setup:  exporter,
 			faults: []fault{inNorth(1, 25, exporterDead, 0).flapping(150*time.Second, 90*time.Second), inNorth(1, 25, killed, 0, 1, 2)},
 		},
+		"a second outage begins between two looks of Alertmanager": {
+			setup: exporter, faults: []fault{inNorth(1, 8, killed, 1, 2), inNorth(14, 20, killed, 1, 2)},
+		},
+		"a successor lacks a healthy cluster": {
+			setup: setup{exporters: 1, exporterRules: true, sharedExporters: true},
+			changes: []change{
+				{work: exportersMoved, owner: shared, at: 2 * time.Minute},
+				{work: clusterRemoved, owner: "north", at: 2 * time.Minute},
+			},
+		},
 		"the last member keeps crashing": {
 			setup:  native,
 			faults: []fault{inNorth(1, 25, killed, 0).flapping(time.Minute, time.Minute), inNorth(1, 25, killed, 1, 2)},
 		},
 	} {
-		t.Run(name, n.test)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n.test(t)
+		})
 	}
 }

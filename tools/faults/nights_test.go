@@ -2,10 +2,11 @@ package faults
 
 import (
 	"encoding/json"
-	"math/rand/v2"
+	"fmt"
+	"os"
 	"slices"
 	"strconv"
-	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,17 +14,39 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// The delays that docs/notifications.md promises, from the start of an outage until an incident is open.
-const (
-	delayIfObserved = 4 * time.Minute
-	delayIfBlind    = 9 * time.Minute
-	// delayAtMost also holds while members or observers come and go.
-	delayAtMost = 15 * time.Minute
-	// groupInterval is added where an alert may join a group that has been sent or silenced.
-	groupInterval = 5 * time.Minute
+// requirement is what must hold in every night to which it applies.
+type requirement string
 
-	closedAfter = 30 * time.Minute
+const (
+	pageHasReason      requirement = "a page has a staged reason"
+	seenOutagePages    requirement = "an observed outage pages"
+	blindOutagePages   requirement = "an unobserved outage pages"
+	downtimePages      requirement = "accumulated downtime pages"
+	lockoutPages       requirement = "a lockout of new clients pages"
+	splitBrainPages    requirement = "a split brain pages"
+	otherDataPages     requirement = "differing data pages"
+	slowDiskPages      requirement = "a slow disk pages"
+	openUntilRepair    requirement = "an incident is open until the repair"
+	outlastsSilence    requirement = "an incident outlasts the silence of another fault"
+	outlastsVanishing  requirement = "a page stays when the exporter vanishes"
+	outlastsMove       requirement = "a page stays when the exporter moves"
+	incidentsClose     requirement = "all incidents close"
+	independent        requirement = "clusters are independent"
+	endsWithMember     requirement = "a page ends when its member is replaced"
+	endsWithCluster    requirement = "a page ends when the exporter lacks the cluster"
+	endsWithSuccessor  requirement = "a page ends when the successor lacks the cluster"
+	secondOutageWakes  requirement = "a second outage opens a new incident"
+	relapseWakesNobody requirement = "a short recovery keeps the incident"
 )
+
+var requirements = []requirement{
+	pageHasReason, seenOutagePages, blindOutagePages, downtimePages, lockoutPages, splitBrainPages, otherDataPages, slowDiskPages,
+	openUntilRepair, outlastsSilence, outlastsVanishing, outlastsMove, incidentsClose, independent, endsWithMember, endsWithCluster,
+	secondOutageWakes, relapseWakesNobody,
+}
+
+// fewestNights is the number of nights to which each requirement must apply.
+const fewestNights = 3
 
 // TestNights replays generated nights on call through Prometheus and Alertmanager. It judges the
 // incidents by what was staged, and knows nothing of how the rules work.
@@ -33,54 +56,114 @@ func TestNights(t *testing.T) {
 }
 
 func TestSoakNights(t *testing.T) {
-	suite.Soak(t, "takes half an hour")
+	suite.Soak(t, "takes an hour")
 	drawNights(t, 1000)
 }
 
 func drawNights(t *testing.T, count int) {
+	var mu sync.Mutex // guards judged and applied
+	judged := 0
+	applied := map[requirement]int{}
+
+	t.Cleanup(func() {
+		// With a selection of nights, or with another seed, a requirement may be rare by chance.
+		usual := judged == count && os.Getenv(suite.SeedVariable) == ""
+		for _, r := range requirements {
+			t.Logf("%4d of %d nights: %s", applied[r], judged, r)
+			if usual && applied[r] < fewestNights {
+				t.Errorf("fewer than %d nights require that %s: change the plots", fewestNights, r)
+			}
+		}
+	})
+
 	seed := suite.Seed(t)
 	for i := range count {
-		t.Run(strconv.Itoa(i), drawNight(rand.New(rand.NewPCG(seed, uint64(i)))).test)
+		t.Run(strconv.Itoa(i), func(t *testing.T) {
+			t.Parallel()
+			outcomes := drawNight(seed, i).test(t)
+
+			mu.Lock()
+			defer mu.Unlock()
+			judged++
+			for r := range outcomes {
+				applied[r]++
+			}
+		})
 	}
 }
 
-func (n night) test(t *testing.T) {
-	t.Parallel()
-	end := n.lastRepair() + closedAfter
-	posts := n.evaluate(t, end)
-	p := n.page(t, posts)
+// judge compares the incidents of a night with what was staged.
+type judge struct {
+	night
+	pager
+	t      *testing.T
+	broken map[requirement]bool // has a key for each requirement that applied
+}
 
+// require notes that a requirement applies, and reports its first violation.
+func (j judge) require(r requirement, holds bool, format string, args ...any) {
+	if j.broken[r] {
+		return
+	}
+
+	j.broken[r] = !holds
+	if !holds {
+		j.t.Errorf("violated: %s: %s", r, fmt.Sprintf(format, args...))
+	}
+}
+
+// test returns the requirements that applied, and whether each was broken.
+func (n night) test(t *testing.T) map[requirement]bool {
+	posts := n.evaluate(t, n.end())
+	j := judge{night: n, pager: n.page(t, posts), t: t, broken: map[requirement]bool{}}
+
+	j.checkPagesHaveReasons()
 	for _, cluster := range nightClusters {
-		n.checkOutagesPage(t, p, cluster)
-		n.checkLockoutsPage(t, p, cluster)
+		j.checkOutagesPage(cluster)
+		j.checkDowntimePages(cluster)
+		j.checkDeadlines(cluster)
+		j.checkSecondOutages(cluster)
+		j.checkReplacementEndsPages(cluster)
+		j.checkRemovalEndsPages(cluster)
 	}
 	for _, f := range n.faults {
-		f.checkResolvedMeansRepaired(t, p)
+		j.checkResolvedMeansRepaired(f)
+		j.checkPageOutlastsExporter(f)
 	}
-	for _, a := range p.ringing(end) {
-		t.Errorf("never closed: %v", a.Labels)
-	}
-	n.checkClustersAreIndependent(t, p, posts, end)
+	j.checkIncidentsClose()
+	j.checkClustersAreIndependent(posts)
 
 	if t.Failed() {
-		n.describe(t, p)
+		n.describe(t, j.pager)
 	}
+	return j.broken
 }
 
 func (n night) evaluate(t *testing.T, end time.Duration) []byte {
-	in := evaluation{
-		First: epoch.Add(-nightPast), From: epoch.Add(-2 * evaluateEvery), Until: epoch.Add(end), Limit: epoch.Add(end),
-		Scrape: scrapeEvery, Evaluation: evaluateEvery, Past: 70 * time.Minute, Shuffle: n.shuffle,
-		Series: pauses{}.stretch(n.scrapes(end)),
+	return n.input(end).posts(t, n.loaded(ruleFiles())...)
+}
+
+func (n night) input(end time.Duration) evaluation {
+	series := map[string][]run{}
+	for name, values := range n.scrapes(end) {
+		series[name] = runsOf(values)
 	}
 
-	files := ruleFiles()
-	if !n.nativeRules {
-		files = files[:1]
-	} else if !n.exporterRules {
-		files = files[1:]
+	return evaluation{
+		First: epoch.Add(-nightPast), From: epoch.Add(-2 * evaluateEvery), Until: epoch.Add(end), Limit: epoch.Add(end),
+		Scrape: scrapeEvery, Evaluation: evaluateEvery, Past: 70 * time.Minute, Shuffle: n.shuffle, Series: series,
 	}
-	return in.posts(t, files...)
+}
+
+// loaded takes the exporter's rule file and the native one, and returns those that Prometheus has.
+func (s setup) loaded(files []string) []string {
+	switch {
+	case !s.nativeRules:
+		return files[:1]
+	case !s.exporterRules:
+		return files[1:]
+	}
+	return files
 }
 
 func (n night) page(t *testing.T, posts []byte) pager {
@@ -94,121 +177,12 @@ func (n night) page(t *testing.T, posts []byte) pager {
 	return newPager(t, route(t, posts, config, "-presses="+string(presses)))
 }
 
-// situation is why clients cannot write, and who could tell.
-type situation struct {
-	noQuorum, noSpace, observed bool
-	running, exporters          int
-	seeing, scraped             int
-}
-
-func (m moment) situation() situation {
-	return situation{
-		noQuorum: !m.hasQuorum(), noSpace: m.anyHas(full), observed: m.observed(),
-		running: howMany(m.runs), exporters: howMany(m.exporterRuns), seeing: howMany(m.exporterSees), scraped: howMany(m.scraped),
-	}
-}
-
-// statedBy reports whether a page of this kind is for that very fault, or for the only observer left.
-func (s situation) statedBy(kind string) bool {
-	switch kind {
-	case "quorum_lost":
-		return s.noQuorum
-	case "alarm_active":
-		return s.noSpace
-	case "cluster_unreachable", "monitor_down", "quorum_unknown":
-		return !s.observed
-	}
-	return false
-}
-
-func (n night) checkOutagesPage(t *testing.T, p pager, cluster string) {
-	var last situation
-	var began, changed time.Duration
-	for m := (moment{night: &n, cluster: cluster}); m.at < n.lastRepair(); m.at += scrapeEvery {
-		now, dismissed := m.situation(), p.dismissed(cluster, m.at)
-		// A silence since the last scrape was meant for the situation of that scrape.
-		excused := slices.ContainsFunc(dismissed, now.statedBy) || slices.ContainsFunc(dismissed, last.statedBy)
-		if now != last {
-			last, changed = now, m.at
-		}
-		if m.writable() || excused {
-			began = m.at
-			continue
-		}
-
-		due := min(changed+delayIfBlind, began+delayAtMost)
-		if now.observed {
-			due = min(due, changed+delayIfObserved)
-		}
-		if n.plain {
-			due += groupInterval
-		}
-		if m.at >= due && !anyNames(p.ringing(m.at), cluster) {
-			t.Errorf("no page: at %v, clients of %s have been unable to write for %v", m.at, cluster, m.at-began)
-			return
-		}
-	}
-}
-
-// checkLockoutsPage requires a page of its own if an exporter sees that no new client can connect.
-func (n night) checkLockoutsPage(t *testing.T, p pager, cluster string) {
-	const kind = "clients_locked_out"
-	reports := func(a sentAlert) bool { return a.names(cluster) && a.Labels["kind"] == kind }
-
-	var began time.Duration
-	for m := (moment{night: &n, cluster: cluster}); m.at < n.lastRepair(); m.at += scrapeEvery {
-		seen := n.exporterRules && howMany(m.exporterSees) > 0 && m.locksClientsOut()
-		if !seen || slices.Contains(p.dismissed(cluster, m.at), kind) {
-			began = m.at
-		}
-
-		overdue := m.at-began > delayIfObserved+groupInterval
-		if overdue && !slices.ContainsFunc(p.ringing(m.at), reports) {
-			t.Errorf("no page: at %v, new clients of %s have been locked out for %v", m.at, cluster, m.at-began)
-			return
-		}
-	}
-}
-
-// reportedAs is the kind of the page that says that a trouble is there.
-func (f fault) reportedAs() string {
-	if slices.Contains([]trouble{killed, nodesLost, partitioned}, f.trouble) && len(f.hit) >= 2 {
-		return "quorum_lost"
-	}
-	if f.trouble == refusing && len(f.hit) == 3 {
-		return "clients_locked_out"
-	}
-	return map[trouble]string{
-		full: "alarm_active", nearlyFull: "database_near_quota", slowSyncs: "wal_fsync_slow",
-		otherData: "member_data_differs", twoLeaders: "split_brain", expiringSoon: "certificate_expiring",
-	}[f.trouble]
-}
-
-// checkResolvedMeansRepaired requires an open incident from the page for a fault until its repair.
-func (f fault) checkResolvedMeansRepaired(t *testing.T, p pager) {
-	reports := func(a sentAlert) bool {
-		member := a.Labels["member"] + a.Labels["instance"] + a.Labels["endpoint"]
-		hit := member == "" || slices.ContainsFunc(f.hit, func(i int) bool {
-			return strings.Contains(member, "m"+strconv.Itoa(i))
-		})
-		return hit && a.names(f.owner) && a.Labels["kind"] == f.reportedAs() && a.StartsAt.Sub(epoch) > f.from
-	}
-
-	paged := false
-	for at := f.from; f.active(at) && len(p.dismissed(f.owner, at)) == 0; at += scrapeEvery {
-		open := p.open(at)
-		if paged = paged || slices.ContainsFunc(open, reports); paged && !anyNames(open, f.owner) {
-			t.Errorf("resolved too soon: at %v, no incident is left for %v", at, f)
-			return
-		}
-	}
-}
-
 // checkClustersAreIndependent uses our routes, because with others the messages of both clusters are the same ones.
-func (n night) checkClustersAreIndependent(t *testing.T, together pager, posts []byte, end time.Duration) {
+func (j judge) checkClustersAreIndependent(posts []byte) {
+	n, together := j.night, j.pager
 	if n.plain {
 		n.plain = false
-		together = n.page(t, posts)
+		together = n.page(j.t, posts)
 	}
 
 	for i, cluster := range nightClusters {
@@ -219,11 +193,10 @@ func (n night) checkClustersAreIndependent(t *testing.T, together pager, posts [
 
 		var want []string
 		if len(alone.faults) > 0 {
-			want = alone.page(t, alone.evaluate(t, end)).pages(cluster)
+			want = alone.page(j.t, alone.evaluate(j.t, n.end())).pages(cluster)
 		}
-		if got := together.pages(cluster); !slices.Equal(got, want) {
-			t.Errorf("not independent: %s pages %v, but %v if nothing happens in the other cluster", cluster, got, want)
-		}
+		got := together.pages(cluster)
+		j.require(independent, slices.Equal(got, want), "%s pages %v, but %v if nothing happens in the other cluster", cluster, got, want)
 	}
 }
 
@@ -232,10 +205,16 @@ func (n night) describe(t *testing.T, p pager) {
 	for _, f := range n.faults {
 		t.Log(f)
 	}
+	for _, c := range n.changes {
+		t.Log(c)
+	}
 	for _, s := range p.silences {
 		t.Logf("%v silenced: %s", s.At.Sub(epoch), s.Matchers)
 	}
 	for _, m := range p.events {
+		if m.At.Sub(epoch) > n.end() {
+			break // Prometheus has stopped, so all alerts expire.
+		}
 		t.Logf("%v %s: %v %s", m.At.Sub(epoch).Round(time.Second), m.Status, m, m.Alerts[0].Labels["cluster"])
 	}
 }
