@@ -71,6 +71,12 @@ type evaluation struct {
 // evaluate returns what Prometheus posts to Alertmanager, and when the repair began, if there was one.
 func (s *scenario) evaluate(t *testing.T, v variant, files ...string) (posts []byte, repaired time.Time) {
 	t.Helper()
+	in, repaired := s.input(t, v)
+	return in.posts(t, files...), repaired
+}
+
+func (s *scenario) input(t *testing.T, v variant) (in evaluation, repaired time.Time) {
+	t.Helper()
 	r := readRecording(t, s.recordingFile(v.load))
 	v.choose(r.series)
 	if r.disturbed() {
@@ -78,7 +84,7 @@ func (s *scenario) evaluate(t *testing.T, v variant, files ...string) (posts []b
 		r.calm(s)
 	}
 
-	in := evaluation{First: epoch, From: epoch, Scrape: scrapeEvery, Evaluation: evaluateEvery}
+	in = evaluation{First: epoch, From: epoch, Scrape: scrapeEvery, Evaluation: evaluateEvery}
 	at := func(round int) time.Time { return epoch.Add(time.Duration(round-r.healthy) * scrapeEvery) }
 	p := pauses{r.rounds - 1: int(untilQuiet / scrapeEvery)}
 	if s.young {
@@ -96,7 +102,7 @@ func (s *scenario) evaluate(t *testing.T, v variant, files ...string) (posts []b
 	}
 	in.Until, in.Limit, in.Series = end.Add(afterRepair), end.Add(untilQuiet), p.stretch(r.series)
 
-	return in.posts(t, files...), repaired
+	return in, repaired
 }
 
 // posts returns what Prometheus posts to Alertmanager with these rule files.
