@@ -52,10 +52,15 @@ var digestFamilies = []*family{
 	gauge("etcd_monitor_member_defrag_inflight", "Whether the member is being defragmented. It does not respond until that is finished.", "cluster", "member"),
 	gauge("etcd_monitor_member_start_time_seconds", "When the member's process started, as Unix time. It shifts when the host's clock is adjusted.", "cluster", "member"),
 	gauge("etcd_monitor_member_gomaxprocs", "Number of CPUs that the member's Go runtime may use (GOMAXPROCS). Recent builds of etcd only.", "cluster", "member"),
-	digestTime, digestTruncated, digestError,
+	fsyncFloor, commitFloor, digestTime, digestTruncated, digestError,
 }
 
 var (
+	fsyncFloor = gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds",
+		"Lower bound of the 99th percentile of WAL fsyncs in the last 5 to 10 minutes, from the histogram's sum and buckets. Absent without fsyncs.",
+		"cluster", "member")
+	commitFloor = gauge("etcd_monitor_member_backend_commit_p99_floor_seconds",
+		"Lower bound of the 99th percentile of database commits, calculated in the same way. Absent without commits.", "cluster", "member")
 	digestTime = gauge("etcd_monitor_member_digest_timestamp_seconds",
 		"When the member's own metrics were last read, as Unix time.", "cluster", "member")
 	digestTruncated = gauge("etcd_monitor_member_digest_truncated",
@@ -74,6 +79,8 @@ var digestByName = func() map[string]*family {
 }()
 
 func collectDigest(s *sink, view *fleet.View) {
+	collectSyncFloors(s, view)
+
 	peers := map[string]string{}
 	for i := range view.Verdict.Members {
 		peers[view.Verdict.Members[i].ID.String()] = view.Verdict.Members[i].Label
@@ -108,6 +115,18 @@ func collectDigest(s *sink, view *fleet.View) {
 			if f := digestByName[h.Name]; f != nil {
 				s.histogram(f, h, labels...)
 			}
+		}
+	}
+}
+
+func collectSyncFloors(s *sink, view *fleet.View) {
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		if floor, known := view.Disks[m.ID].WALFsyncFloor.Get(); known {
+			s.add(fsyncFloor, floor, m.Label)
+		}
+		if floor, known := view.Disks[m.ID].BackendCommitFloor.Get(); known {
+			s.add(commitFloor, floor, m.Label)
 		}
 	}
 }

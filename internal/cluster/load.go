@@ -7,6 +7,8 @@ type Disk struct {
 	BackendCommit, BackendCommitP95 Opt[float64] // commit to the database file
 	// The means of the same samples are exact, unlike the percentiles. They are 0 without samples.
 	WALFsyncMean, BackendCommitMean float64
+	// The floors are the lowest values that the 99th percentiles can have. They are unknown without samples.
+	WALFsyncFloor, BackendCommitFloor Opt[float64]
 }
 
 // Rate is how often clients other than etcd-monitor requested something.

@@ -61,3 +61,47 @@ func SyncAtLeast(quantile float64) float64 {
 	}
 	return firstSyncBucket * math.Exp2(math.Ceil(math.Log2(quantile/firstSyncBucket))-1)
 }
+
+// QuantileFloor returns the lowest value that the quantile q can have, given the buckets and the sum.
+// It is unknown without observations.
+//
+// The quantile is lowest if every observation that does not constrain it lies at the top of its
+// bucket. What is left of the sum then belongs to the observations that share the quantile's bucket
+// and do not exceed it, so the quantile is at least their mean. For example, 70 syncs below 1 ms and
+// 30 between 256 and 512 ms that add up to 14.77 s have a p99 of at least (14.77 - 0.07 - 0.512) / 29,
+// or 489 ms.
+func QuantileFloor(q float64, i DigestIncrease) Opt[float64] {
+	if i.Count == 0 {
+		return Opt[float64]{}
+	}
+	rank := uint64(math.Ceil(q * float64(i.Count)))
+
+	var lower, upper, highestSum float64
+	var below, counted uint64
+	for _, b := range i.Buckets {
+		highestSum += float64(b.Count-min(counted, b.Count)) * b.Upper
+		counted = b.Count
+
+		if b.Count < rank {
+			lower, below = b.Upper, b.Count
+		} else if upper == 0 {
+			upper = b.Upper
+		}
+	}
+
+	// An observation beyond the last bucket could account for any part of the sum.
+	if counted < i.Count {
+		return Known(lower)
+	}
+
+	slack := max(highestSum-i.Sum, 0)
+	return Known(max(upper-slack/float64(rank-below), lower))
+}
+
+// IncreaseBetween returns the observations between two readings of a histogram, or none if it was reset.
+func IncreaseBetween(before, after DigestHistogram) (increase DigestIncrease) {
+	if after.Count > before.Count {
+		increase.add(before, after)
+	}
+	return increase
+}

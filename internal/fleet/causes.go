@@ -191,7 +191,8 @@ func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
 	}
 	for j := range e.Members {
 		if load, known := e.Members[j].Load.Get(); known {
-			load.FsyncP99 = v.Disks[v.Verdict.Members[j].ID].WALFsync
+			disk := v.Disks[v.Verdict.Members[j].ID]
+			load.FsyncP99, load.FsyncFloor = disk.WALFsync, disk.WALFsyncFloor
 			e.Members[j].Load = cluster.Known(load)
 		}
 	}

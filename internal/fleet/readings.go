@@ -167,6 +167,9 @@ func (w window) disk() cluster.Disk {
 
 		WALFsyncMean:      w.last.walFsync.MeanSince(w.base.walFsync),
 		BackendCommitMean: w.last.backendCommit.MeanSince(w.base.backendCommit),
+
+		WALFsyncFloor:      cluster.QuantileFloor(0.99, cluster.IncreaseBetween(w.base.walFsync, w.last.walFsync)),
+		BackendCommitFloor: cluster.QuantileFloor(0.99, cluster.IncreaseBetween(w.base.backendCommit, w.last.backendCommit)),
 	}
 }
 

@@ -68,6 +68,7 @@ var exceptions = []exception{
 		applies: func(c *scraped) bool { return !c.has(probeDuration) || c.has(probeDuration+"_bucket") },
 	},
 	{prefixes: "etcd_monitor_member_db_seconds_to_quota", needs: "a minute of history"},
+	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", needs: "recent writes"},
 	{prefixes: "etcd_monitor_cluster_hash_", needs: "the collector hash"},
 	{prefixes: "etcd_monitor_certificate_", needs: "TLS"},
 	{prefixes: "etcd_monitor_snapshot", needs: "backups"},

@@ -62,7 +62,7 @@ var slowSyncPercentile = sign{
 	seen:   func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
 	unless: []condition{slowsSomeSyncs},
 	describe: func(s suspect) Finding {
-		least := display.Seconds(cluster.SyncAtLeast(s.load.FsyncP99.Or(0)))
+		least := display.Seconds(s.load.fsyncP99AtLeast())
 		return s.finding([]string{s.figure("WAL fsync p99 is above %s", least)},
 			"The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", s.Label, least)
 	},
@@ -155,7 +155,16 @@ func servesClients(s suspect) bool { return s.load.RangeBusy.Or(0) > 0 }
 
 // fsyncP99Above is false for a limit of 0.
 func (l Load) fsyncP99Above(limit float64) bool {
-	return limit > 0 && cluster.SyncAtLeast(l.FsyncP99.Or(0)) >= limit
+	return limit > 0 && l.fsyncP99AtLeast() >= limit
+}
+
+// fsyncP99AtLeast is 0 if there are too few syncs for a percentile.
+func (l Load) fsyncP99AtLeast() float64 {
+	p99, known := l.FsyncP99.Get()
+	if !known {
+		return 0
+	}
+	return max(cluster.SyncAtLeast(p99), l.FsyncFloor.Or(0))
 }
 
 func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }

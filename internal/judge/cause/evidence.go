@@ -45,6 +45,7 @@ type Load struct {
 	Fsyncs, Commits cluster.DigestIncrease
 	// FsyncP99 needs 100 samples, so it may cover a longer period. Only its bucket is certain.
 	FsyncP99   cluster.Opt[float64]
+	FsyncFloor cluster.Opt[float64] // the lowest value that this percentile can have
 	FsyncBusy  cluster.Opt[float64] // fraction of the time spent in WAL fsyncs
 	CommitBusy cluster.Opt[float64] // the same for backend commits
 
@@ -129,7 +130,8 @@ func LoadBetween(before, after cluster.Digest, ownRanges float64) Load {
 		SlowRequests: after.Increase(before, cluster.DigestSlowApplies), Pending: after.Value(cluster.DigestProposalsPending),
 		Keys: after.Value(cluster.DigestKeys), Watchers: after.Value(cluster.DigestWatchers), SlowWatchers: after.Value(cluster.DigestSlowWatchers),
 	}
-	l.FsyncP99, l.FsyncBusy, l.CommitBusy = l.Fsyncs.Quantile(0.99), busy(l.Fsyncs), busy(l.Commits)
+	l.FsyncP99, l.FsyncFloor = l.Fsyncs.Quantile(0.99), cluster.QuantileFloor(0.99, l.Fsyncs)
+	l.FsyncBusy, l.CommitBusy = busy(l.Fsyncs), busy(l.Commits)
 	l.Ranges = perSecond(cluster.Map(after.Increase(before, cluster.DigestRanges), func(n float64) float64 { return max(n-ownRanges, 0) }))
 	l.Calls = callsBetween(before, after, l.Ranges.Or(0))
 

@@ -95,9 +95,8 @@ const (
 // findSlowSyncs does not blame the disk, because a process that gets no CPU time measures slow syncs too.
 func findSlowSyncs(s *search, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
-	slow := func(id ID, severity cluster.Severity, threshold, what string, p99 cluster.Opt[float64], mean float64, few cluster.DigestIncrease) bool {
-		// Inside the bucket of the percentile, only the mean shows how high the samples lie.
-		least, limit := max(cluster.SyncAtLeast(p99.Or(0)), min(mean, p99.Or(0))), s.limit(threshold)
+	slow := func(id ID, severity cluster.Severity, threshold, what string, least float64, few cluster.DigestIncrease) bool {
+		limit := s.limit(threshold)
 		switch above := few.Above(limit); {
 		case limit > 0 && least >= limit:
 			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
@@ -110,9 +109,12 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		return true
 	}
 
-	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", disk.WALFsync, disk.WALFsyncMean, few.Fsyncs) ||
-		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", disk.WALFsync, disk.WALFsyncMean, few.Fsyncs)
-	slow(BackendCommitSlow, cluster.Warning, config.ThresholdBackendCommit, "backend commits", disk.BackendCommit, disk.BackendCommitMean, few.Commits)
+	fsync := p99AtLeast(disk.WALFsync, disk.WALFsyncFloor, disk.WALFsyncMean)
+	commit := p99AtLeast(disk.BackendCommit, disk.BackendCommitFloor, disk.BackendCommitMean)
+
+	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", fsync, few.Fsyncs) ||
+		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", fsync, few.Fsyncs)
+	slow(BackendCommitSlow, cluster.Warning, config.ThresholdBackendCommit, "backend commits", commit, few.Commits)
 	if fsyncsSlow || disk.WALFsync.OK {
 		return
 	}
@@ -122,6 +124,16 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		s.add(DiskWasSlow, cluster.Info, m.Label, "Syncs to the disk of member %s have been slow: since it started, 1 in 100 WAL fsyncs took %s or longer, "+
 			"and etcd recommends at most 10 ms. Too little was written just now to tell whether they still are.", m.Label, display.Seconds(least))
 	}
+}
+
+// p99AtLeast returns the figure that the rules compare with a limit, or 0 if there are too few syncs
+// for a percentile.
+func p99AtLeast(interpolated, floor cluster.Opt[float64], mean float64) float64 {
+	p99, known := interpolated.Get()
+	if !known {
+		return 0
+	}
+	return max(cluster.SyncAtLeast(p99), floor.Or(0), min(mean, p99))
 }
 
 // findStalls reports stalls of a member that repeat, or else a long and recent one.

@@ -22,6 +22,7 @@ func TestSpeedAtDefaultThresholds(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		read, fsync, commit time.Duration
+		fastSyncs           int           // for every 30 of those
 		length              time.Duration // 0: a minute
 		want                string        // see wantStatus; "" if nothing may be found
 	}{
@@ -31,6 +32,8 @@ func TestSpeedAtDefaultThresholds(t *testing.T) {
 		"reads below twice that": {read: 199 * ms, want: "healthy slow_network"},
 		"slow reads":             {read: 201 * ms, want: "degraded reads_slow"},
 		"slow fsyncs":            {fsync: 101 * ms, want: "degraded wal_fsync_slow"},
+		"some fsyncs near it":    {fsync: 99 * ms, fastSyncs: 70},
+		"some slow fsyncs":       {fsync: 105 * ms, fastSyncs: 70, want: "degraded wal_fsync_slow"},
 		"slow commits":           {commit: 251 * ms, want: "degraded backend_commit_slow"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,6 +51,7 @@ func TestSpeedAtDefaultThresholds(t *testing.T) {
 
 				for range cmp.Or(c.length, time.Minute) / (10 * time.Second) {
 					activity.Sync(30, c.fsync, c.commit)
+					activity.Sync(c.fastSyncs, 3*ms, 3*ms)
 					members.Expose(activity.Metrics())
 					time.Sleep(10 * time.Second)
 					if c.want == "" {
